@@ -13,7 +13,7 @@ beforeEach(() => void folder.write("in.csv", "id,country\n1,DE\n2,FR\n"));
 it.each([
   "lake/?format=parquet&partition_by=country",
   "lake/?format=csv",
-  "lake/?extension=jsonl",
+  "lake/?format=jsonl",
   "lake/${payload:country}/?format=csv",
 ])("a second copy to %s reports that it appends, and how to replace the folder", async (target) => {
   expect(await copy("in.csv", target)).toMatchObject(QUIET);

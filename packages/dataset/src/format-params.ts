@@ -1,20 +1,11 @@
 /** The format parameters of file and object URIs. */
 import { formatExtension } from "@mqb/formats";
 import { type EndpointUri, errors, type Side } from "@mqb/sdk";
-import { COPY_FILES_HINT } from "./folder-format.ts";
+import { COPY_FILES_HINT, FORMAT_ALIASES } from "./folder-format.ts";
 
 type Param = EndpointUri["params"][number];
 
 const FIELD_SEPARATOR = /^(?:[,;|\t]|\\t|tab|comma|semicolon|pipe)$/;
-/** A pipe has no extension, so `format` also takes these. */
-const FORMATS: Readonly<Record<string, readonly Param[]>> = {
-  jsonl: [["format", "raw"]],
-  ndjson: [["format", "raw"]],
-  tsv: [
-    ["format", "csv"],
-    ["csv.separator", "tab"],
-  ],
-};
 
 /** The `x-mqb-option-hints` of `file` and `object_store`. */
 export const FILE_OPTION_HINTS = {
@@ -42,7 +33,13 @@ export function withFormatParams(uri: EndpointUri, side: Side, infers: boolean):
   if (mayBeCsv) rejectFieldDelimiter(uri);
 
   const params = uri.params.flatMap(([name, value]): readonly Param[] => {
-    if (name === "format" && Object.hasOwn(FORMATS, value)) return FORMATS[value]!;
+    const alias = name === "format" ? FORMAT_ALIASES.get(value) : undefined;
+    if (alias?.csv)
+      return [
+        [name, alias.format],
+        ["csv.separator", alias.csv.separator],
+      ];
+    if (alias) return [[name, alias.format]];
     if (name === "csv.columns" && !value.startsWith("[")) return [[name, JSON.stringify(value.split(","))]];
     return [[name, value]];
   });

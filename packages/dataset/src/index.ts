@@ -11,8 +11,9 @@ export {
   STATE_FOLDER,
   type Staging,
 } from "./bucket.ts";
+export { withPartitionFields, withTypedValues } from "./copy-defaults.ts";
 export { datasetErrors } from "./errors.ts";
-export { requireFolderFormat } from "./folder-format.ts";
+export { fileExtension, requireFolderFormat, withFolderFormat } from "./folder-format.ts";
 export { FILE_OPTION_HINTS, withFormatParams } from "./format-params.ts";
 export { isStagingName, localKey, openLocal } from "./local-bucket.ts";
 export { Losses } from "./losses.ts";
@@ -67,6 +68,7 @@ export {
   rollingFields,
   rollingOptionsOf,
   type WriteMode,
+  withRolling,
   writeCapabilities,
   writeModeOf,
 } from "./write/options.ts";

@@ -30,7 +30,8 @@ async function open({ state, prefix, tables = [], changes = false, ...options }:
       receives: "some" as const,
     },
   };
-  const format = await openParquetFormat({ compression: "none", target: "lake", ...options }, context, state);
+  const defaults = { compression: "none", target: "lake", infer_types: true } as const;
+  const format = await openParquetFormat({ ...defaults, ...options }, context, state);
   const files: string[][] = [];
   let encoder: FileEncoder | undefined;
   let chunks: Buffer[] = [];

@@ -70,7 +70,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "The unquoted cell that represents null; a string with the same text is quoted. A sink writes an empty cell by default. A source reads every cell as a string unless this is set, for example to an empty string; then it also keeps the quotes of a cell that continues after them.",
+          "The unquoted cell that represents null; a string with the same text is quoted. Unless it is set, a sink writes `null` for a null and an empty cell for a missing field; `mqb copy` and short routes set an empty string. A source reads every cell as a string unless this is set, for example to an empty string; then it also keeps the quotes of a cell that continues after them.",
         examples: ["", "\\N", "null"],
       }),
     backslash_null: z.boolean().nullish().meta({

@@ -62,7 +62,6 @@ export {
   nameHash,
   type PartRange,
   parsePartName,
-  partExtension,
   partName,
   positionOf,
   type SourcePosition,

@@ -1,14 +1,6 @@
 import { batchOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
-import {
-  CoveredRanges,
-  fileTopic,
-  parsePartName,
-  partExtension,
-  partName,
-  planParts,
-  positionOf,
-} from "../src/index.ts";
+import { CoveredRanges, fileTopic, parsePartName, partName, planParts, positionOf } from "../src/index.ts";
 
 const at = (entries: Record<string, string>) =>
   positionOf(new Map(Object.entries(entries).map(([key, value]) => [`mqb.src.${key}`, value])));
@@ -81,7 +73,7 @@ describe("source positions", () => {
 describe("part names", () => {
   it("sort by position and can be parsed", () => {
     const range = { topic: "orders-eu", partition: 3, start: 10n, end: 12n };
-    const name = partName(range, partExtension("raw", { compression: "gzip", cipher: undefined }));
+    const name = partName(range, "bin.gz");
     expect(name).toBe("part-orders-eu-0000000003-00000000000000000010-00000000000000000012.bin.gz");
     expect(parsePartName(name)).toEqual(range);
   });

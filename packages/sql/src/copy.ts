@@ -15,7 +15,7 @@ import { dialectFor } from "./database.ts";
 import { invalidConfig } from "./errors.ts";
 
 const TABLE_TOKEN = `\${metadata:${CHANGE_METADATA.table}}`;
-const FILE_PER_TABLE = `'export/?extension=csv' or 's3://bucket/\${metadata:table}/?extension=csv'`;
+const FILE_PER_TABLE = `'export/?format=csv' or 's3://bucket/\${metadata:table}/?format=csv'`;
 const OMITTED_COLUMNS =
   "if the outbox has a payload column, the target gets none of its other columns; add one with '|edit?set.NAME=${metadata:NAME}', or save all in file:NAME.jsonl";
 const FOLLOW_REMEDY = "set cursor_column to a column whose values increase, such as id or updated_at";

@@ -1,8 +1,17 @@
-import { formatTraits, recordsOfCopy, requireFolderFormat, withBackslashNull } from "@mqb/dataset";
-import { isJsonLinesPath, partExtension } from "@mqb/formats";
+import {
+  fileExtension,
+  formatTraits,
+  recordsOfCopy,
+  requireFolderFormat,
+  withBackslashNull,
+  withFolderFormat,
+  withPartitionFields,
+  withTypedValues,
+} from "@mqb/dataset";
+import { isJsonLinesPath } from "@mqb/formats";
 import { isTemplate, type Side } from "@mqb/sdk";
 import type { CopyDefinition, CopyRequest, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
-import { type FileConfig, mayNameFileSet } from "./config.ts";
+import { mayNameFileSet } from "./config.ts";
 import { TABLE_TOKEN } from "./sink/empty-files.ts";
 import { isStdin } from "./source/stream-input.ts";
 
@@ -35,8 +44,10 @@ export const copy: CopyDefinition = {
 
     const deleted = mayNameFileSet(config) ? "files" : "records";
     const isReadOnce = String(path).includes("*") && config["checkpoint_store"] == null && deletes !== true;
+    // Only `consume` reads folders, and an envelope gets no fields.
+    const mayHavePartitions = (mode ?? "consume") === "consume" && !hasEnvelopes(config);
     return {
-      config,
+      config: mayHavePartitions ? withPartitionFields(config) : config,
       starts: mode === "subscribe" ? "the end of the file" : "the first record",
       ends: "the end of the file",
       // A `file:` URI follows the file, as in mq-bridge.
@@ -48,7 +59,7 @@ export const copy: CopyDefinition = {
     };
   },
   target(given, request) {
-    const written = withBackslashNull(given, request, "output");
+    const written = withBackslashNull(withOutputFormat(given, request), request, "output");
     if (request.uri.bare) requireFolderFormat(written, request);
 
     const perTable = filePerTable(written, request);
@@ -57,7 +68,14 @@ export const copy: CopyDefinition = {
     const notice = "each line is an envelope with the topic and the payload; ?format=raw writes only the payloads";
     return { config, ...(config !== written && { notice }) };
   },
+  deadLetter: (written, request) => ({ config: withOutputFormat(written, request) }),
 };
+
+/** The scheme has already inferred the format of a bare path. */
+function withOutputFormat(written: RawConfig, { uri }: CopyRequest): RawConfig {
+  const isFolder = String(written["path"]).endsWith("/") || isDivided(written);
+  return withTypedValues(isFolder ? withFolderFormat(written, uri, false) : written);
+}
 
 /** A plain JSON Lines path holds envelopes if the other endpoint needs them, unless the user shapes its lines. */
 function withEnvelopes(written: RawConfig, { uri, peer, steps }: CopyRequest): RawConfig {
@@ -71,11 +89,10 @@ function withEnvelopes(written: RawConfig, { uri, peer, steps }: CopyRequest): R
 /** A folder gets one file for each table of a database that is read once. */
 function filePerTable(written: RawConfig, { peer, isSourceStored }: CopyRequest): RawConfig | undefined {
   if (!peer.manyTables || !isSourceStored || !isPlainFolder(written)) return undefined;
-  const { extension, ...config } = written;
-  const { path, format, compression = "none" } = config as Partial<FileConfig>;
-  const packing = { compression: format === "parquet" || compression === "none" ? undefined : compression };
-  const suffix = extension ?? partExtension(format === "raw" ? "json" : format!, { ...packing, cipher: undefined });
-  return { ...config, path: `${path}${TABLE_TOKEN}.${String(suffix).replace(/^\./, "")}` };
+  const { extension: _, ...config } = written;
+  // The rows of a table are JSON, so `raw` is JSON Lines.
+  const extension = fileExtension({ ...written, single_line_json: true });
+  return { ...config, path: `${config["path"]}${TABLE_TOKEN}.${extension}` };
 }
 
 function hasEnvelopes({ format, infer_format: infersFormat }: RawConfig): boolean {
@@ -84,6 +101,10 @@ function hasEnvelopes({ format, infer_format: infersFormat }: RawConfig): boolea
 
 /** A folder of records that no option divides. */
 function isPlainFolder(written: RawConfig): boolean {
-  const isDivided = Object.keys(written).some((name) => DIVIDING_OPTION.test(name));
-  return /^[^$]*\/$/.test(String(written["path"])) && !isDivided && !hasEnvelopes(written);
+  return /^[^$]*\/$/.test(String(written["path"])) && !isDivided(written) && !hasEnvelopes(written);
+}
+
+/** Whether an option divides the records among the files of a folder. */
+function isDivided(written: RawConfig): boolean {
+  return Object.keys(written).some((name) => DIVIDING_OPTION.test(name));
 }

@@ -1,6 +1,17 @@
-import { csvOfUri, formatOfPath, hasVaryingExtension, patternAsTarget, withFormatParams } from "@mqb/dataset";
-import { codecOfPath, EXTENSIONS, type ExtensionOptions, formatExtension, isJsonLinesPath } from "@mqb/formats";
-import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
+import {
+  csvOfUri,
+  formatOfPath,
+  hasVaryingExtension,
+  patternAsTarget,
+  rollingFields,
+  withFolderFormat,
+  withFormatParams,
+} from "@mqb/dataset";
+import { codecOfPath, type ExtensionOptions, isJsonLinesPath } from "@mqb/formats";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition, type Side } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
+
+const FOLDER_PARAMS = ["extension", ...Object.keys(rollingFields)];
 
 /** `file:name`, `file:/abs/name`, `file:///abs/name`. The extension sets `compression`, and for a bare path also `format`. */
 export const fileScheme: SchemeDefinition = {
@@ -13,19 +24,25 @@ export const fileScheme: SchemeDefinition = {
     const infers = uri.bare === true && !hasParam("format");
     if (infers && side === "input" && !isDevice(path) && hasVaryingExtension(path)) return { path, infer_format: true };
     if (uri.bare && side === "output" && path.replace(/\$\{.*?\}/g, "").includes("*")) throw patternAsTarget(path);
-    // A folder takes its format from the extension of its files, or from its own name.
-    const name = side === "output" && hasParam("extension") ? `file.${param("extension")}` : path.replace(/\/$/, "");
-    const isPlainFolder = infers && side === "output" && path.endsWith("/") && !EXTENSIONS.has(formatExtension(name));
-    if (isPlainFolder && !hasParam("extension")) return { path, format: "raw", single_line_json: true };
-    const format: Partial<ExtensionOptions> = infers ? impliedFormat(name) : {};
-    const isParquet = format.format === "parquet" || (path.endsWith("/") && param("format") === "parquet");
-    const columnCodec = isParquet && side === "output" ? "zstd" : undefined;
-    const compression = hasParam("compression") ? undefined : (codecOfPath(name) ?? columnCodec);
-    const csv = uri.bare ? csvOfUri(format, uri.params, side) : {};
-    const lines = side === "output" && format.format === "raw" && isJsonLinesPath(name) && { single_line_json: true };
-    return { path, ...format, ...csv, ...lines, ...(compression === undefined ? {} : { compression }) };
+    const compression = param("compression");
+    const nameCodec = compression === undefined && codecOfPath(path.replace(/\/$/, ""));
+    const isFolder = side === "output" && (path.endsWith("/") || FOLDER_PARAMS.some(hasParam));
+    const implied: RawConfig = isFolder
+      ? withFolderFormat({ path, extension: param("extension"), ...(compression && { compression }) }, uri, infers)
+      : { path, ...optionsOfName(path, side, infers), ...(nameCodec && { compression: nameCodec }) };
+
+    const csv = uri.bare ? csvOfUri(implied, uri.params, side) : {};
+    const isParquet = implied["format"] === "parquet" || (path.endsWith("/") && param("format") === "parquet");
+    const columnCodec = isParquet && side === "output" && { compression: "zstd" };
+    return { ...columnCodec, ...implied, ...csv };
   },
 };
+
+function optionsOfName(path: string, side: Side, infers: boolean): RawConfig {
+  const format: Partial<ExtensionOptions> = infers ? impliedFormat(path) : {};
+  const lines = side === "output" && format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
+  return { ...format, ...lines };
+}
 
 /** Whether `path` names a standard stream, a file descriptor or `/dev/null`. */
 function isDevice(path: string): boolean {

@@ -32,9 +32,11 @@ const jsonl = (...values: unknown[]): string => values.map((value) => `${JSON.st
 
 describe("null in CSV", () => {
   const rows = jsonl({ a: null, b: "", c: "null" }, { a: "\\N", b: null, c: null });
+  const EMPTY_MARKER = { ...CSV, csv: { null: "" } };
 
-  it("is an empty cell by default, and an empty string is quoted", async () => {
-    expect((await copy(rows, RAW, CSV)).text).toBe('a,b,c\n,"",null\n\\N,,\n');
+  it("is written as null by default, and with an empty marker the empty string is quoted", async () => {
+    expect((await copy(rows, RAW, CSV)).text).toBe("a,b,c\nnull,,null\n\\N,null,null\n");
+    expect((await copy(rows, RAW, EMPTY_MARKER)).text).toBe('a,b,c\n,"",null\n\\N,,\n');
   });
 
   it.each(["", "\\N", "null"])("survives a round trip with the marker %j", async (marker) => {
@@ -44,8 +46,8 @@ describe("null in CSV", () => {
     expect((await copy(text, options, options)).text).toBe(text);
   });
 
-  it("is reported if it is the only cell of a row and has no marker", async () => {
-    const { text, warnings } = await copy(jsonl({ a: null }, { a: "" }), RAW, CSV);
+  it("is reported if it is the only cell of a row and its marker is empty", async () => {
+    const { text, warnings } = await copy(jsonl({ a: null }, { a: "" }), RAW, EMPTY_MARKER);
     expect(text).toBe('a\n""\n""\n');
     expect(warnings).toEqual([expect.stringContaining("1 record(s) have null in the only column")]);
   });

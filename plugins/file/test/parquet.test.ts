@@ -5,7 +5,8 @@ import { TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 
-const PARQUET = { path: "out.parquet", format: "parquet", compression: "zstd" };
+const PARQUET = { path: "out.parquet", format: "parquet", compression: "zstd", infer_types: true };
+const PARQUET_INPUT = { path: "out.parquet", format: "parquet" };
 const { signal } = new AbortController();
 
 async function setUp() {
@@ -33,7 +34,7 @@ async function setUp() {
   };
   const read = async () => {
     await dir.write("back.jsonl", "");
-    expect((await copy(PARQUET, { path: "back.jsonl", format: "raw" })).outcome).toBe("completed");
+    expect((await copy(PARQUET_INPUT, { path: "back.jsonl", format: "raw" })).outcome).toBe("completed");
     return (await dir.read("back.jsonl")).split("\n").slice(0, -1);
   };
   /** Simulates a crash after `row` was acknowledged. */
@@ -67,7 +68,7 @@ describe("format: parquet", () => {
     const csv = 'id,name,zip\n1,"Müller, A",01234\n2,,\n3,"",9\n';
     await dir.write("in.csv", csv);
     await copy({ path: "in.csv", format: "csv", csv: { null: "" } }, PARQUET);
-    await copy(PARQUET, { path: "back.csv", format: "csv" });
+    await copy(PARQUET_INPUT, { path: "back.csv", format: "csv", csv: { null: "" } });
     expect(await dir.read("back.csv")).toBe(csv);
     expect((await readdir(dir.path)).sort()).toEqual(["back.csv", "in.csv", "out.parquet"]);
   });
@@ -127,7 +128,7 @@ describe("format: parquet", () => {
     await expect(copy(input, { ...typed, schema: { price: "string" } })).rejects.toSatisfy((error) =>
       describeError(error).includes("the existing data has decimal(4,2)"),
     );
-    await copy(typed, PARQUET);
+    await copy({ ...PARQUET_INPUT, path: typed.path }, PARQUET);
     await write('{"o":{"at":"2024-01-02T05:00:00+01:00"},"id":3}');
     expect(await read()).toEqual([
       '{"id":1,"price":1.50,"o":{"at":"2024-01-02T03:04:05Z"}}',
@@ -187,6 +188,8 @@ describe("format: parquet", () => {
     const { dir, bridge, write } = await setUp();
     await write('{"a":1}');
     await truncate(dir.file("out.parquet"), 40);
-    await expect(bridge.openConsumer({ file: PARQUET })).rejects.toThrow("out.parquet is not a valid Parquet file");
+    await expect(bridge.openConsumer({ file: PARQUET_INPUT })).rejects.toThrow(
+      "out.parquet is not a valid Parquet file",
+    );
   });
 });

@@ -149,6 +149,11 @@ function checkSink(config: Config, context: CheckContext, report: Report): void 
       "name_by: auto works like write_time, because the input tracks no positions; a replay writes records again";
     report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message, "give Kafka a group_id, or a cursor a cursor_id");
   }
+  if (mode === "write_time" && routeInput?.hasGaps && configuredNaming(config) === "auto") {
+    const message = "name_by: auto uses write_time, because a step removes messages; a replay writes records again";
+    const hint = "to recognize replays, set a rolling option such as roll_interval_ms, or name_by: source_position";
+    report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message, hint);
+  }
   if (mode === "write_time" && upstream && upstream.concurrency > 1) {
     const message = `with concurrency ${upstream.concurrency}, objects can sort in another order than their records`;
     const remedy = hasPositions(routeInput) && config.format !== "csv" ? "name_by: source_position" : "concurrency: 1";

@@ -68,7 +68,7 @@ const options = z.strictObject({
     z.enum(["auto", "write_time", "source_position"]),
     "auto",
     output(
-      "`auto` writes rolling files for Parquet and for inputs with positions, and skips replayed records if it can store their positions. Without a rolling option, `source_position` writes one object per run of positions, named after it, and `write_time` one per batch.",
+      "Without a rolling option, `source_position` writes one object per run of positions, named after it, and `write_time` one per batch. `auto` is `source_position` for an input with positions, except for CSV or if a middleware removes messages; for a file input, it rolls. Rolling files skip replayed records if their positions can be stored, except with `write_time`.",
     ),
   ),
   single_object: z
@@ -96,7 +96,7 @@ const options = z.strictObject({
     .nullish()
     .meta({
       ...output(
-        "Puts objects under the UTC date of `partition_time` or of the write. Off by default with a partition option, and with `name_by: auto` for an input with positions.",
+        "Puts objects under the UTC date of `partition_time` or of the write. Off by default with a partition option, and for the rolling files of an input with positions.",
       ),
       default: true,
     }),

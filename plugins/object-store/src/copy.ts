@@ -6,6 +6,10 @@ import {
   rollingFields,
   STATE_FOLDER,
   withBackslashNull,
+  withFolderFormat,
+  withPartitionFields,
+  withRolling,
+  withTypedValues,
 } from "@mqb/dataset";
 import { EXTENSIONS, formatExtension } from "@mqb/formats";
 import { errors, isTemplate } from "@mqb/sdk";
@@ -27,7 +31,7 @@ export function traits(written: RawConfig): EndpointTraits {
 
 export const copy: CopyDefinition = {
   source: (written, request) => ({
-    config: recordsOfCopy(withBackslashNull(written, request, "input"), request),
+    config: withPartitionFields(recordsOfCopy(withBackslashNull(written, request, "input"), request)),
     starts: "the first object",
     ends: "the last object that a listing finds",
     endsByDefault: true,
@@ -36,14 +40,15 @@ export const copy: CopyDefinition = {
     honorsLast: "scan",
   }),
   target(given, request) {
-    const written = withBackslashNull(given, request, "output");
-    const { drain, resume, limit } = request;
-    requireFolderFormat(written, request);
+    const { uri, drain, resume, limit } = request;
+    requireFolderFormat(given, request);
 
-    const url = String(written["url"]);
+    const url = String(given["url"]);
     if (!isTemplate(url) && url.includes("*")) throw patternAsTarget(url);
-    if (!namesFile(url) || FOLDER_OPTIONS.some((name) => written[name] != null))
-      return { config: withBackslashNull(asFolder(written), request, "output") };
+
+    const written = withBackslashNull(withTypedValues(withFolderFormat(given, uri, true)), request, "output");
+    if (FOLDER_OPTIONS.some((name) => written[name] != null)) return { config: written };
+    if (!namesFile(url)) return { config: { date_partition: false, ...written } };
     if (written["single_object"] === null) return { config: written };
     if (!drain || resume) {
       const notice = "an object cannot grow, so a folder of objects is written under the target's name";
@@ -56,6 +61,8 @@ export const copy: CopyDefinition = {
       );
     return { config: { single_object: "create", ...written } };
   },
+  deadLetter: (written, { uri }) => ({ config: withTypedValues(withFolderFormat(written, uri, false)) }),
+  forInput: withRolling,
 };
 
 export const withOverwrite: NonNullable<EndpointCommands["withOverwrite"]> = (written) => {
@@ -67,12 +74,4 @@ export const withOverwrite: NonNullable<EndpointCommands["withOverwrite"]> = (wr
 
 function namesFile(url: string): boolean {
   return !url.endsWith("/") && !isTemplate(url) && EXTENSIONS.has(formatExtension(url));
-}
-
-/** Payloads as JSON Lines instead of envelopes, and no folders of the write time unless they are asked for. */
-function asFolder(written: RawConfig): RawConfig {
-  const named = EXTENSIONS.get(formatExtension(`file.${String(written["extension"])}`));
-  const format = written["format"] === undefined && (named ?? { format: "raw", single_line_json: true });
-  const isPlain = FOLDER_OPTIONS.every((name) => written[name] == null);
-  return { ...format, ...(isPlain && { date_partition: false }), ...written };
 }

@@ -1,4 +1,4 @@
-import { csvOfUri, ignoring, withFormatParams } from "@mqb/dataset";
+import { csvOfUri, ignoring, withFolderFormat, withFormatParams } from "@mqb/dataset";
 import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension } from "@mqb/formats";
 import {
   API_VERSION,
@@ -9,6 +9,7 @@ import {
   percentDecode,
   type Side,
 } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
 import { check } from "./check.ts";
 import { type Client, connect } from "./client.ts";
 import { type Config, type ObjectStoreConfig, schema } from "./config.ts";
@@ -32,19 +33,18 @@ declare module "@mqb/core/plugin" {
 }
 
 /** The options that the extensions of a URI imply, as in `s3://lake/orders.csv.gz`. */
-function optionsOfName(name: string, side: Side, params: EndpointUri["params"]): Partial<ObjectStoreConfig> {
+function optionsOfName(name: string, side: Side, uri: EndpointUri): RawConfig {
+  const { params } = uri;
   const isExplicit = params.some(([key]) => /^(?:format|compression|delimiter|encryption|infer_format)\b/.test(key));
   if (side === "input" && !isExplicit && (name.endsWith("/") || !EXTENSIONS.has(formatExtension(name))))
     return { infer_format: true };
+
   const compression = codecOfPath(name);
   const options = params.some(([key]) => key === "format") ? undefined : EXTENSIONS.get(formatExtension(name));
-  // Objects of raw records would otherwise be named `.bin`.
-  const extension = options?.format === "raw" &&
-    side === "output" && {
-      extension: name.slice(name.toLowerCase().lastIndexOf(formatExtension(name)) + 1).replace(/\/+$/, ""),
-    };
+  if (side === "output" && options) return withFolderFormat({ url: name }, uri, true);
+
   const csv = side === "input" && csvOfUri(options ?? {}, params, side);
-  return { ...options, ...csv, ...extension, ...(compression && { compression }) };
+  return { ...options, ...csv, ...(compression && { compression }) };
 }
 
 /** The `object_store` endpoint, and checkpoint stores for `s3:`, `gs:` and `az:`. */
@@ -61,13 +61,14 @@ const plugin: Plugin = definePlugin({
     uri: {
       schemes: ["local-store", ...PROVIDERS.keys()],
       rewrite: (uri, side) => withFormatParams(uri, side, /^\.[ct]sv$/.test(formatExtension(uri.body))),
-      config: ({ scheme, body, params }, side) => {
+      config: (uri, side) => {
+        const { scheme, body } = uri;
         if (/^\/*$/.test(body)) return {};
         const isPath = scheme === "local-store" && !body.startsWith("//");
         const name = URL_SCHEMES[scheme] ?? scheme;
         return {
+          ...optionsOfName(percentDecode(body), side, uri),
           url: isPath ? percentDecode(body) : `${name}:${body}`,
-          ...optionsOfName(percentDecode(body), side, params),
         };
       },
     },
@@ -88,7 +89,7 @@ const plugin: Plugin = definePlugin({
       withOverwrite,
       examples: [
         { description: "Upload a file as one object", command: 'mqb copy orders.csv "$S3/orders.parquet"' },
-        { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?extension=jsonl"' },
+        { description: "Add records to a folder", command: 'mqb copy orders.csv "$S3/archive/?format=jsonl"' },
         { description: "Download the objects of a pattern", command: 'mqb copy "$S3/archive/*.jsonl" archive.csv' },
       ],
       stateStore: storeOfOutput,

@@ -29,10 +29,12 @@ export const sink: Sink<Config, Client> = {
         const { bucket, location } = client;
         if (context.drain?.endsAtBacklog && location.prefix !== "")
           outputFolder(context, options, client).prefix = `${location.prefix}/`;
-        const mode = writeModeOf(options, context.routeInput);
+        // Dead letters are single messages, and their source does not add positions for them.
+        const mode = writeModeOf(options, context.storesDeadLetters ? undefined : context.routeInput);
         const folder = { bucket, prefix: location.prefix, isLocal: location.provider === "local", target };
         const classify = (error: unknown) => connection.classify(error);
-        const hasDates = configuredNaming(options) === "write_time" || !hasPositions(context.routeInput);
+        const isNamedByTime = mode === "write_time" || configuredNaming(options) === "write_time";
+        const hasDates = isNamedByTime || !hasPositions(context.routeInput);
         const writer = await openWriter({ ...folder, mode, options, hasDates, classify }, context);
         const close = async (): Promise<void> => {
           try {

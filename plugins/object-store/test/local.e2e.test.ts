@@ -192,12 +192,14 @@ describe("name_by", () => {
     ["auto", {}, [], "effectively_once"],
     ["idempotency: false", { idempotency: false }, [], "at_least_once"],
     ["name_by over idempotency", { idempotency: false, name_by: "source_position" }, [], "effectively_once"],
-    ["auto with CSV", { format: "csv" }, [], "effectively_once"],
+    ["auto with CSV", { format: "csv" }, [], "at_least_once"],
+    ["rolling CSV", { format: "csv", roll_rows: 9 }, [], "effectively_once"],
     ["partitions", { partition_by: "a", partition_time: "t" }, [], "effectively_once"],
     ["rolling with write_time", { name_by: "write_time", roll_bytes: 1 }, [], "at_least_once"],
     ["auto behind pack", {}, [{ pack: {} }], "at_least_once"],
   ])("%s", async (_name, options, middlewares, level) => {
-    const input = { positions: "replayable", tracksPositions: true, redelivery: "durable" } as const;
+    const originKeys = ["mqb.src.kafka_offset"];
+    const input = { positions: "replayable", tracksPositions: true, originKeys, redelivery: "durable" } as const;
     const log = fakePlugin({ kafka: { consumer: () => new ScriptedConsumer(), input } });
     const bridge = createBridge({ registry: createRegistry([plugin, standard, log]) });
     const output = { object_store: { url: "s3://b/p", ...options }, middlewares };

@@ -37,6 +37,7 @@ const named = (...paths: string[]): Files => Object.fromEntries(paths.map((path)
 const column = (name: string, type: object, nullable = true) => ({ name, type, nullable });
 const INTEGER = { kind: "integer", bits: 64 };
 const RAW = { format: "raw" };
+const HIVE = { hive_partitioning: true };
 const ENVELOPE = '{"message_id":"01900000-0000-7000-8000-000000000001","payload":{"n":1},"metadata":{"k":"v"}}\n';
 
 /** @param hasCheckpoints Whether the endpoint can resume, which a plain path cannot. */
@@ -111,11 +112,13 @@ export function testReading(name: string, create: (dir: TempDir) => Promise<Fold
       expect(await rows("x[1]")).toEqual(["x[1]/y.txt"]);
     });
 
-    it("fails if nothing matches", async () => {
+    it("fails for a path if nothing matches, and reads nothing from a store", async () => {
       const { read, rows } = await folderWith({ "in/a.txt": "", "markers/_SUCCESS": "{}" });
-      for (const path of ["in/*.csv.gz", "other/*.txt", "markers"])
-        expect((await read(path)).error).toContain(`no files were found for ${path}`);
-      expect((await read("other")).error).toContain("other");
+      for (const path of ["in/*.csv.gz", "other/*.txt", "markers"]) {
+        const error = hasCheckpoints ? undefined : expect.stringContaining(`no files were found for ${path}`);
+        expect(await read(path)).toMatchObject({ rows: [], error });
+      }
+      if (!hasCheckpoints) expect((await read("other")).error).toContain("other");
       expect(await rows("in")).toEqual([]);
     });
 
@@ -247,18 +250,18 @@ export function testReading(name: string, create: (dir: TempDir) => Promise<Fold
       const own = '{"id":2,"price":2.0001,"born":"2024-02-29"';
       const added = [column("_n", INTEGER), column("day", { kind: "date" }), column("code", { kind: "string" })];
       for (const path of ["ds", "ds/**/*.parquet"]) {
-        expect(await read(path)).toMatchObject({
+        expect(await read(path, HIVE)).toMatchObject({
           rows: [`${own},"_n":1,"day":"2024-02-29","code":"007"}`, `${own},"_n":2,"day":null,"code":"7"}`],
           description: { columns: [{ name: "id" }, { name: "price" }, { name: "born" }, ...added] },
         });
       }
-      expect(await rows("ds/_n=1")).toEqual([`${own},"_n":1,"day":"2024-02-29","code":"007"}`]);
-      expect(await rows("ds", { hive_partitioning: false })).toEqual([`${own}}`, `${own}}`]);
-      expect(await read("csv")).toMatchObject({
+      expect(await rows("ds/_n=1", HIVE)).toEqual([`${own},"_n":1,"day":"2024-02-29","code":"007"}`]);
+      expect(await rows("ds")).toEqual([`${own}}`, `${own}}`]);
+      expect(await read("csv", HIVE)).toMatchObject({
         rows: ['{"id":"1","k":"a/b+\\""}'],
         description: { columns: [column("k", { kind: "string" })], fields: ["id", "k"], untyped: true },
       });
-      expect(await read("json")).toMatchObject({
+      expect(await read("json", HIVE)).toMatchObject({
         rows: ['{"k":1,"n":1}', '{"n":"own","k":1}', "text"],
         description: { columns: [column("k", INTEGER)], partial: true },
       });

@@ -36,7 +36,8 @@ it("completes a resumed drain whose objects have expired", async () => {
 it("reconnects when a new folder changes the type of a described partition column", async () => {
   const { dir, bridge, put } = await store();
   await mkdir(dir.file("root"));
-  const consumer = await bridge.openConsumer({ object_store: { url: "root", format: "raw", polling_interval_ms: 5 } });
+  const config = { url: "root", format: "raw", hive_partitioning: true, polling_interval_ms: 5 };
+  const consumer = await bridge.openConsumer({ object_store: config });
   onTestFinished(() => consumer.close());
   const { signal } = new AbortController();
   await put("k=1/a", "{}");

@@ -10,9 +10,7 @@ import { batchOf, Message } from "@mqb/sdk";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { minio, setUp } from "./helpers.ts";
 
-const { s3, endpoint, keys: allKeys, fresh } = minio("MQB_TEST_MINIO_URL");
-/** Difference: the schema of Parquet objects is stored next to them. */
-const keys = async (bucket: string) => (await allKeys(bucket)).filter((key) => !key.includes("/_mqb/"));
+const { s3, endpoint, keys, fresh } = minio("MQB_TEST_MINIO_URL");
 
 const bytes = (id: number, name: string): Buffer => readFileSync(new URL(`vectors/${id}/${name}`, import.meta.url));
 // Difference: mq-bridge sends no content type, so the server chooses one. The AWS SDK sends its own default.

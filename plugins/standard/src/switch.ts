@@ -148,7 +148,10 @@ function effects(
   { metadata_key: key, when, lenient, default: fallback }: SwitchSettings,
   context: CheckContext,
 ): MessageEffects {
-  if (!key) return { selectsBy: (when ?? []).flatMap((item) => expressionsOf(context).reads(item.if, { lenient })) };
+  if (!key) {
+    const selectsBy = (when ?? []).flatMap((item) => expressionsOf(context).reads(item.if, { lenient }));
+    return { selectsBy, removesMessages: fallback === undefined };
+  }
   // Without a default, every message that lacks the key would be discarded.
   return { selectsBy: [`metadata:${key}`], requires: fallback === undefined ? [`metadata:${key}`] : [] };
 }

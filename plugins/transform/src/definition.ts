@@ -57,7 +57,8 @@ export const transform = defineMiddleware({
   },
   schema: transformSchema,
   readOnly: true,
-  effects: ({ expression, lenient }, context) => ({
+  effects: ({ expression, lenient, on_error: onError }, context) => ({
+    removesMessages: onError !== "pass_through",
     writes: {
       payload: ["payload", ...(expression == null ? [] : expressionsOf(context).reads(expression, { lenient }))],
       "metadata:mqb.transform_error": ["payload"],

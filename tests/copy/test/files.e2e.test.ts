@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { createShell, recipe } from "./shell.ts";
 
 const command = recipe("copy/files");
@@ -128,7 +128,7 @@ it("does not read a target folder that is inside the source folder", async () =>
   const { dir, succeed } = await createShell();
   mkdirSync(dir.file("in"));
   writeFileSync(dir.file("in/orders.csv"), ORDERS);
-  const copy = "mqb copy in/ 'in/out/?extension=csv'";
+  const copy = "mqb copy in/ 'in/out/?format=csv'";
   await succeed(copy);
   const repeated = await succeed(copy);
   expect(repeated.stderr).toContain("skipping 1 file(s)");
@@ -138,5 +138,56 @@ it.each(["in/ out/", "in/orders.csv .", "in/ s3://bucket/backup"])("needs a form
   const { dir, run } = await createShell();
   mkdirSync(dir.file("in"));
   writeFileSync(dir.file("in/orders.csv"), ORDERS);
-  expect(await run(`mqb copy ${ends}`)).toMatchObject({ code: 1, stderr: expect.stringMatching(/extension=.*rclone/) });
+  expect(await run(`mqb copy ${ends}`)).toMatchObject({ code: 1, stderr: expect.stringMatching(/format=.*rclone/) });
+});
+
+describe.each([
+  ["a local folder", ""],
+  ["an object store", "local-store:"],
+])("%s", (_, scheme) => {
+  it.each([
+    ["lake/?format=jsonl&compression=gzip", "jsonl.gz"],
+    ["lake/?extension=jsonl&compression=gzip", "jsonl.gz"],
+    ["lake/?extension=jsonl.gz", "jsonl.gz"],
+    ["lake.jsonl.gz/", "jsonl.gz"],
+    ["lake/?format=ndjson", "ndjson"],
+    ["lake/?format=tsv&compression=zstd", "tsv.zst"],
+    ["lake/?extension=json&compression=lz4", "json.lz4"],
+  ])("%s gets .%s files that can be read back", async (target, extension) => {
+    const { dir, succeed } = await createShell();
+    const [folder = ""] = target.split("/");
+    writeFileSync(dir.file("orders.csv"), ORDERS);
+
+    await succeed(`mqb copy orders.csv '${scheme}${target}'`);
+    const names = readdirSync(dir.file(folder)).filter((name) => name !== "_mqb");
+    expect(names.map((name) => name.slice(name.indexOf(".") + 1))).toEqual([extension]);
+
+    await succeed(`mqb copy ${scheme}${folder}/ back.csv`);
+    expect(await dir.read("back.csv")).toBe(ORDERS);
+  });
+
+  it.each([
+    ["", 'a,b,dt\n,"",mon\n'],
+    ["--route-defaults", "a,b\nnull,\n"],
+  ])("has partition fields and empty nulls only with the defaults of a copy: %s", async (flag, expected) => {
+    const { dir, succeed } = await createShell();
+    mkdirSync(dir.file("lake/dt=mon"), { recursive: true });
+    writeFileSync(dir.file("lake/dt=mon/a.jsonl"), '{"a":null,"b":""}\n');
+
+    await succeed(`mqb copy ${scheme}lake/ out.csv --drain ${flag}`.trim());
+    expect(await dir.read("out.csv")).toBe(expected);
+  });
+
+  it.each(["copy SOURCE out.jsonl", "copy SOURCE out.jsonl --wait 1", "run --no-metrics"])(
+    "without files fails mqb %s",
+    async (command) => {
+      const { dir, run } = await createShell();
+      const from = `${scheme}lake/`;
+      mkdirSync(dir.file("lake"));
+      await dir.write("mqb.yaml", JSON.stringify({ routes: { r: { from, to: "out.jsonl", exit_on_empty: true } } }));
+
+      const result = await run(`mqb ${command.replace("SOURCE", from)}`);
+      expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("no files were found") });
+    },
+  );
 });

@@ -44,7 +44,6 @@ it("keeps only the late misfits as text, with one warning", async () => {
 it.each([
   ["in.jsonl 'out.jsonl?infer_types=true'", "the source is not CSV"],
   ["in.csv 'out.csv?infer_types=true'", "does not apply to format: csv"],
-  ["in.csv 'local-store:out/?format=parquet&infer_types=true'", "Parquet always has types"],
   ["'in.csv?infer_types=true' out.jsonl", "an option of the target"],
 ])("rejects mqb copy %s", async (endpoints, message) => {
   const { code, stderr } = await (await shellWith(CSV)).run(`mqb copy ${endpoints}`);

@@ -56,7 +56,7 @@ describe.each([
 });
 
 it("writes a folder if the object's URL ends with /, as the hint says", async () => {
-  expect(await planDrain("kafka_group", "s3://b/orders.jsonl/")).toContain('object_store.extension = "jsonl"');
+  expect(await planDrain("kafka_group", "s3://b/orders.jsonl/")).toContain("object_store.single_line_json = true");
 });
 
 it("suggests --drain for a pipe that should replace an object", async () => {

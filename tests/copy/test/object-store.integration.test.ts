@@ -58,7 +58,7 @@ it("keeps the previous object if the copy fails, and writes an empty array for n
 it("does not read a target folder that is inside the source folder", async () => {
   const { succeed, keys } = await setUp();
   await succeed('mqb copy orders.csv "$S3/in/orders.csv"');
-  const copy = 'mqb copy "$S3/in/" "$S3/in/out/?extension=csv"';
+  const copy = 'mqb copy "$S3/in/" "$S3/in/out/?format=csv"';
   await succeed(copy);
   expect((await succeed(copy)).stdout).toContain("copied 3 rows");
   expect(await keys()).toContain("in/orders.csv");

@@ -29,8 +29,8 @@ const LIFECYCLE: readonly RegExp[] = [
   /^input 0 amqp\.(queue|no_declare_queue|stream_offset|subscribe_mode) /,
   /^input 0 mongodb\.consume /,
   /^input \d+ deduplication\.store /,
-  // The next run of a route could not append to a single object.
-  /^output 0 object_store\.single_object /,
+  // The next run of a route could not append to a single object, so it rolls.
+  /^output 0 object_store\.(single_object|roll_bytes) /,
 ];
 
 /** The options of both ends and of their steps, as lines such as `input 0 filter.lenient = true`. */

@@ -7,6 +7,7 @@ import { check, drain, newBridge, tempDir } from "./support.ts";
 import { uniqueName } from "./targets.ts";
 
 const LINES = { format: "raw", extension: "jsonl" };
+const ROLLING_LINES = { ...LINES, roll_rows: 1000 };
 const range = (count: number, from = 0): number[] => Array.from({ length: count }, (_, n) => from + n);
 const column = (files: readonly { rows: readonly Record<string, unknown>[] }[], name: string) =>
   files.map(({ rows }) => rows.map((row) => row[name]));
@@ -42,7 +43,7 @@ it("a backlog of transactions becomes one object, in order and with the operatio
   const input = { postgres_cdc: { url, publication: table, slot_name: table } };
   await drain({
     input,
-    output: { object_store: { ...lake.location, ...LINES } },
+    output: { object_store: { ...lake.location, ...ROLLING_LINES } },
     required_delivery: "effectively_once",
   });
   const files = await lake.files();
@@ -58,7 +59,7 @@ it("a sparse cursor becomes one object, and skips a replay but not the same tabl
   const input = (url: string, store: string) => ({
     sqlx: { url, table, cursor_column: "id", cursor_id: "c", checkpoint_store: `file://${dir.file(store)}` },
   });
-  const output = { object_store: { ...lake.location, ...LINES } };
+  const output = { object_store: { ...lake.location, ...ROLLING_LINES } };
   const copy = (url: string, store: string) => drain({ input: input(url, store), output, batch_size: 7 });
   const even = range(40, 1).map((n) => 2 * n);
   await copy(firstUrl, "a.json");

@@ -99,7 +99,7 @@ it("DuckDB, pyarrow and mqb read the values of partition folders back", { timeou
   const pyarrow = `pyarrow.dataset.dataset("lake", partitioning="hive").to_table().sort_by("id")["k"].to_pylist()`;
   expect(await evaluate(dir.path, `[${duckdb}, ${pyarrow}]`)).toEqual([values, values]);
   await drain({
-    input: { file: { path: dir.file("lake"), format: "parquet" } },
+    input: { file: { path: dir.file("lake"), format: "parquet", hive_partitioning: true } },
     output: { file: { path: dir.file("out"), format: "raw" } },
   });
   const rows = (await dir.read("out"))

@@ -24,6 +24,7 @@ import {
   stepsOf,
 } from "./tree.ts";
 
+type Role = keyof Pick<CopyDefinition, "source" | "target" | "deadLetter">;
 type Request = Omit<CopyRequest, "uri" | "peer" | "sameType" | "service">;
 
 /** A reference to a field or to metadata that has no filter, such as `default`, to handle a missing value. */
@@ -76,7 +77,7 @@ export function targetDefaults(tree: RouteTree, described: CopySource | undefine
  * Calls the hook of an endpoint and of those nested in it, such as the targets of `fanout`, but not those of its steps.
  * @returns `results` starts with that of the endpoint itself.
  */
-function configure(role: keyof CopyDefinition, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
+function configure(role: Role, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
   const { side, uri, definition, configPath } = written;
   const { service } = scope.registry;
   const hook = definition?.commands?.copy?.[role];
@@ -165,6 +166,16 @@ export function withRowSplit(
     return { ...branch, children: branch.children.map(({ at, endpoint }) => ({ at, endpoint: inBranches(endpoint) })) };
   };
   return { ...tree, target: inBranches(target) };
+}
+
+/** Calls the hook `forInput` of every endpoint that is written to. */
+export function withInputDefaults(tree: RouteTree, input: InputCapabilities | undefined): RouteTree {
+  return mapTree(tree, {
+    endpoint(endpoint) {
+      const hook = endpoint.side === "output" ? endpoint.definition?.commands?.copy?.forInput : undefined;
+      return hook ? { ...endpoint, config: hook(optionsOf(endpoint), input) } : endpoint;
+    },
+  });
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   stepDefaults,
   targetDefaults,
   withFieldWatch,
+  withInputDefaults,
   withRowSplit,
 } from "./defaults.ts";
 import {
@@ -151,6 +152,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
     tree = withLastStep(tree, described, scope);
     tree = withFieldWatch(tree, written.target, input, scope);
   }
+  if (!routeDefaults) tree = withInputDefaults(tree, input);
 
   const defaults = {
     on_error: !copy || (input && cannotRepeat(input)) ? "fail" : undefined,

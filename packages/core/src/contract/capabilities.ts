@@ -132,6 +132,11 @@ export interface AdvancedInputCapabilities {
    * `storesPositions` can skip the messages that it has already written. Default: `false`.
    */
   readonly tracksPositions?: boolean;
+  /**
+   * Whether a step of the route removes or merges messages, so that a sink does not receive consecutive `positions`.
+   * Default: `false`. The route sets it from the effects of its steps; a source does not declare it.
+   */
+  readonly hasGaps?: boolean;
 }
 
 /**

@@ -54,6 +54,11 @@ export interface MessageEffects {
   readonly changeHazard?: ReplayHazard | undefined;
   /** Whether it removes messages that repeat an earlier one. Default: `false`. */
   readonly removesDuplicates?: boolean;
+  /**
+   * Whether it can discard or reject single messages in its normal work. Default: `false`. A middleware that declares
+   * `selectsBy` or `removesDuplicates` need not repeat it. See `InputCapabilities.hasGaps`.
+   */
+  readonly removesMessages?: boolean;
   /** The parts without which it cannot process a message. Templates marked `required` need not be listed. */
   readonly requires?: readonly MessagePart[];
   /**

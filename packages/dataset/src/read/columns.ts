@@ -54,7 +54,7 @@ export class DatasetColumns<File extends { readonly name: string }> {
    * @throws A `connection` error if the type of a column changes after a sink has asked for it.
    */
   addFolders(folders: readonly string[]): void {
-    if (this.options.hive_partitioning === false) return;
+    if (!this.options.hive_partitioning) return;
 
     const changed = this.partitions.add(folders);
     // A sink that relies on the old type would convert 007 to 7. After a reconnect, it asks again.

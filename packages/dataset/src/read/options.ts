@@ -19,6 +19,7 @@ import { type EndpointUri, errors, type Side } from "@mqb/sdk";
 import type { CopyRequest, RawConfig } from "@mqb/sdk/commands";
 import * as z from "zod";
 import { datasetErrors } from "../errors.ts";
+import { formatParamsOf } from "../folder-format.ts";
 
 /** The input options that are identical in the schemas of `file` and `object_store`. */
 export const readFields = {
@@ -29,8 +30,9 @@ export const readFields = {
   }),
   hive_partitioning: z.boolean().nullish().meta({
     "x-mqb-side": "input",
-    description: "Source, for a folder or a pattern: add each `name=value` folder of a file as a field of its records.",
-    default: true,
+    description:
+      "Source, for a folder or a pattern: add each `name=value` folder of a file as a field of its records. `mqb copy` and short routes set it.",
+    default: false,
   }),
   records_at: z
     .string()
@@ -137,9 +139,8 @@ export function formatOfPath(path: string): ExtensionOptions {
 
 /** The error for a target such as `out/*.parquet`. */
 export function patternAsTarget(path: string): Error {
-  const extension = /\*[^/]*?\.([a-z][\w.]*)$/i.exec(path)?.[1] ?? "csv";
   const folder = path.replace(/[^/]*\*.*$/, "") || "./";
-  const hint = `name one file, or write a folder of files with '${folder}?extension=${extension}'`;
+  const hint = `name one file, or write a folder of files with '${folder}?${formatParamsOf(path)}'`;
   return errors.INVALID_CONFIG({ target: path, reason: "a target cannot be a pattern" }, { hint });
 }
 

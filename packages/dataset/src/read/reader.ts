@@ -75,7 +75,7 @@ export class DatasetReader implements CursorReader {
 
   /**
    * Lists the files.
-   * @throws A `config` error if the format of one is unknown, or if a drain without a position finds none.
+   * @throws A `config` error if the format of one is unknown, or if a copy without a position finds none.
    */
   static async open(
     dataset: Dataset,
@@ -88,11 +88,15 @@ export class DatasetReader implements CursorReader {
     if (!options.infer_format && options.format !== "parquet") await requireCodec(options.compression);
 
     const reader = new DatasetReader(dataset, options, selection, context);
-    const needsFiles = position === undefined && (context.drain !== undefined || "files" in selection);
-    const files = await reader.list(context.signal).catch(needsFiles ? ignoring("ENOENT") : ignoring());
+    const { drain } = context;
+    const needsFolder = position === undefined && (drain !== undefined || "files" in selection);
+    // A run that asks for an existing backlog, or waits for one, has probably been given a wrong path if it finds none.
+    const needsFiles = needsFolder && ("files" in selection || drain?.endsAtBacklog || drain?.waitsUntil !== undefined);
+
+    const files = await reader.list(context.signal).catch(needsFolder ? ignoring("ENOENT") : ignoring());
     if (!files || (needsFiles && files.length === 0)) throw datasetErrors.NO_FILES({ path: reader.target });
     if (files.length === 0 && position === undefined)
-      context.log.warn(`${reader.target} has no files yet; waiting for them`);
+      context.log.warn(`${reader.target} has no files${drain ? "" : " yet; waiting for them"}`);
     reader.isProven = position !== undefined;
     const pass = reader.plan(position, files);
     reader.position = position;

@@ -14,12 +14,12 @@ import { parseRowObject } from "@mqb/sdk/tables";
 import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
-const JSON_FORMATS = ["raw", "payload", "json_array"];
+const TYPED_FORMATS = ["raw", "payload", "json_array", "parquet"];
 
 export const inferTypesConfig = z.boolean().nullish().meta({
   "x-mqb-side": "output",
   description:
-    "Sink of JSON Lines or a JSON array: write the cells of a CSV source with the inferred types of their columns, instead of as strings.",
+    "Sink: write typed values instead of strings. JSON gets the inferred types of CSV cells. Parquet also gets the column types of the source, and dates and times for ISO 8601 strings; `mqb copy` and short routes set it for Parquet.",
   default: false,
 });
 
@@ -37,17 +37,17 @@ export function checkInferTypes({ format, infer_types: isSet }: InferOptions, si
   if (side === "input")
     return invalid(
       "infer_types is an option of the target",
-      "set it on a JSON target; tables and Parquet need no option",
+      "set it on a JSON or Parquet target; tables need no option",
     );
-  if (JSON_FORMATS.includes(format)) return [];
+  if (TYPED_FORMATS.includes(format)) return [];
 
-  const hint = format === "parquet" ? "remove it; Parquet always has types" : "set format: raw or json_array";
-  return invalid(`infer_types does not apply to format: ${format}`, hint);
+  return invalid(`infer_types does not apply to format: ${format}`, "set format: raw, json_array or parquet");
 }
 
 /** Converts the cells of each batch before `inner` writes it. `send` fails with a `config` error unless the input is CSV. */
 export function withInferredTypes(inner: Publisher, options: InferOptions, context: OpenContext): Publisher {
-  if (!options.infer_types) return inner;
+  // Parquet converts its own columns.
+  if (!options.infer_types || options.format === "parquet") return inner;
 
   // Calls can overlap, and none may overtake a batch that still waits for its types.
   let converting: Promise<unknown> = Promise.resolve();

@@ -9,6 +9,7 @@ import {
   type OutputCapabilities,
   systemClock,
 } from "@mqb/sdk";
+import type { RawConfig } from "@mqb/sdk/commands";
 import * as z from "zod";
 import type { ParquetOptions } from "./parquet-format.ts";
 import { compileLevels, type PartitionOptions } from "./partition-levels.ts";
@@ -19,6 +20,10 @@ const output = (description: string, more?: object) => ({ description, "x-mqb-si
 export const DEFAULT_ROLL_BYTES = 128 * 1024 ** 2;
 export const DEFAULT_ROLL_INTERVAL_MS = 30_000;
 export const DEFAULT_MAX_OPEN_FILES = 512;
+
+const FILE_RECORD = "mqb.src.file_record";
+/** The `originKeys` of the inputs whose positions can name a part. */
+const PART_NAME_KEY = /^mqb\.src\.(?:(?:kafka|postgres|mysql|mongodb|sqlx)_|snapshot$)/;
 
 /** The options of an output that writes rolling files. Setting any of them selects rolling. */
 export const rollingFields = {
@@ -79,7 +84,9 @@ export const extensionConfig = z
   .max(32)
   .nullish()
   .meta(
-    output("The extension of the files in a folder. Default: derived from the format, compression and encryption."),
+    output(
+      "Another extension for the files in a folder than the one that follows from `format`, `compression` and `encryption`.",
+    ),
   );
 
 const ROLLING_FIELDS = Object.keys(rollingFields) as readonly (keyof typeof rollingFields)[];
@@ -89,7 +96,7 @@ export interface WriteOptions
   extends z.output<z.ZodObject<typeof rollingFields>>,
     Pick<PartitionOptions, "date_partition" | "date_partition_style">,
     RecordOptions,
-    Pick<ParquetOptions, "schema"> {
+    Pick<ParquetOptions, "schema" | "infer_types"> {
   readonly name_by: "auto" | "write_time" | "source_position";
   readonly single_object?: "create" | "replace" | null | undefined;
   readonly idempotency?: boolean | null | undefined;
@@ -116,12 +123,31 @@ export function hasPositions(input: InputCapabilities | undefined): boolean {
   return input !== undefined && (input.positions !== "none" || input.tracksPositions === true);
 }
 
+/** How an object store writes the messages of `input`. */
 export function writeModeOf(options: WriteOptions, input: InputCapabilities | undefined): WriteMode {
   if (options.single_object != null) return "single";
   if (rollingOptionsOf(options).length > 0) return "rolling";
   const naming = configuredNaming(options);
   if (naming !== "auto") return naming;
-  return options.format === "parquet" || hasPositions(input) ? "rolling" : "write_time";
+
+  // With gaps, each run of positions would be an object of its own.
+  if (!input || input.positions === "none" || input.hasGaps) return "write_time";
+
+  // A replaced file repeats its positions, so its new records would be skipped as a replay.
+  const { originKeys = [] } = input;
+  if (originKeys.includes(FILE_RECORD)) return "rolling";
+
+  const canNameParts = originKeys.length > 0 && originKeys.every((key) => PART_NAME_KEY.test(key));
+  return canNameParts && options.format !== "csv" ? "source_position" : "write_time";
+}
+
+/** Lets the object store of a short route roll its files, unless the user has chosen how objects are written. */
+export function withRolling(config: RawConfig, input: InputCapabilities | undefined): RawConfig {
+  const isChosen =
+    (config["name_by"] ?? "auto") !== "auto" ||
+    ["single_object", "idempotency", ...ROLLING_FIELDS].some((name) => config[name] != null);
+  const rolls = config["format"] === "parquet" || hasPositions(input);
+  return rolls && !isChosen ? { ...config, roll_bytes: DEFAULT_ROLL_BYTES } : config;
 }
 
 /** The capabilities of an output that uses `openWriter`. */
@@ -140,10 +166,12 @@ export function writeCapabilities(
     return { confirms: true, ordered: true, load };
   }
   if (mode === "write_time") return { confirms: true, ordered: false };
-  if (mode === "source_position")
-    return { confirms: true, ordered: false, idempotent: byPosition, requiresPositions: "name_by: source_position" };
-  const rolling = { confirms: true, ordered: true, defersAcks: true };
   const naming = configuredNaming(options);
+  if (mode === "source_position") {
+    const requiresPositions = `name_by: source_position${naming === "auto" ? " (chosen by auto)" : ""}`;
+    return { confirms: true, ordered: false, idempotent: byPosition, requiresPositions };
+  }
+  const rolling = { confirms: true, ordered: true, defersAcks: true };
   if (naming === "write_time") return rolling;
   if (naming === "auto" && !input?.tracksPositions) {
     const remedy = "give the input a group_id or cursor_id, or set name_by: source_position without rolling options";

@@ -50,12 +50,14 @@ export const parquetSchemaConfig = z
   .meta({
     "x-mqb-side": "output",
     description:
-      "With `format: parquet`, the types of some or all fields: `boolean`, `int8` to `int64`, `uint8` to `uint64`, `float32`, `double`, `decimal(P,S)`, `string`, `binary`, `uuid`, `date`, `time`, `timestamp`, `local_timestamp`, `json`, `list<TYPE>`, or a map for a struct. Strings are converted. Other fields get the input's type, or an inferred one.",
+      "With `format: parquet`, the types of some or all fields: `boolean`, `int8` to `int64`, `uint8` to `uint64`, `float32`, `double`, `decimal(P,S)`, `string`, `binary`, `uuid`, `date`, `time`, `timestamp`, `local_timestamp`, `json`, `list<TYPE>`, or a map for a struct. Strings are converted. Other fields follow their JSON values, or `infer_types`.",
     examples: [{ at: "timestamp", price: "decimal(10,2)", "address.zip": "string" }],
   });
 
 export interface RowOptions {
   readonly schema?: Readonly<Record<string, unknown>> | null | undefined;
+  /** Undeclared fields get the types that the input describes, or that their strings suggest. Otherwise a string stays one. */
+  readonly infer_types?: boolean | null | undefined;
   /** Top-level fields that are not stored, such as those in the names of Hive folders. */
   readonly omit?: readonly string[] | undefined;
   /** The option `partition_time`. Its field is a timestamp, unless it is declared or described. */
@@ -66,6 +68,7 @@ export interface RowOptions {
 export type ParquetContext = Pick<OpenContext, "tables" | "routeInput" | "clock">;
 
 const UNDESCRIBED: TableDescription = { columns: [], primaryKey: [] };
+const ENCODED_IN_CELLS = ["json", "array", "struct", "binary"];
 
 type Decoder = (value: JsonValue) => JsonValue;
 
@@ -85,6 +88,8 @@ interface Table {
   readonly origin: RowOrigin;
   /** Convert fields to the form in which they are read from Parquet. */
   readonly decoders: ReadonlyMap<string, Decoder>;
+  /** The rows come from CSV. */
+  readonly hasCells: boolean;
   /** The path of the field that `partition_time` makes a timestamp. */
   readonly timePath: readonly string[] | undefined;
 }
@@ -95,6 +100,7 @@ export class ParquetRows {
   readonly declared: Fields;
   private readonly context: ParquetContext;
   private readonly omit: readonly string[];
+  private readonly infersTypes: boolean;
   private readonly hasChanges: boolean;
   private readonly hasRescueColumn: boolean;
   private readonly timePath: readonly string[] | undefined;
@@ -102,7 +108,9 @@ export class ParquetRows {
   private readonly descriptions: InputTables;
   private readonly tables = new WeakMap<TableDescription, Table>();
 
-  constructor({ schema, omit = [], eventTime, hasRescueColumn = false }: RowOptions, context: ParquetContext) {
+  constructor(options: RowOptions, context: ParquetContext) {
+    const { schema, omit = [], eventTime, hasRescueColumn = false } = options;
+    this.infersTypes = options.infer_types === true;
     this.context = context;
     this.omit = omit;
     this.hasChanges = context.routeInput?.changes === true;
@@ -168,7 +176,7 @@ export class ParquetRows {
 
     const parsed = parseRow(payload);
     let row = decoders.size > 0 ? decode(parsed, table) : parsed;
-    const timed = timePath && decodeEventTime(row, timePath, origin.rule === "cells");
+    const timed = timePath && decodeEventTime(row, timePath, table.hasCells);
     if (timed) row = timed.row;
     if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
     row = schema.add(this.toColumns(row), origin);
@@ -202,19 +210,24 @@ export class ParquetRows {
     const rename = this.hasChanges ? sourceColumnName : (name: string) => name;
     const fields = new Map<string, FieldType>(names.map((name) => [rename(name), NULL_TYPE]));
     const decoders = new Map<string, Decoder>();
-    for (const [name, type] of untyped ? this.declared : [])
-      if (["json", "array", "struct", "binary"].includes(type.kind)) decoders.set(name, cellDecoder(type));
+    for (const [name, type] of untyped ? this.declared : []) {
+      // With inferred types, the rule for cells already reads an empty scalar as null.
+      const isDecoded = this.infersTypes ? ENCODED_IN_CELLS.includes(type.kind) : type.kind !== "string";
+      if (isDecoded) decoders.set(name, cellDecoder(type));
+    }
     for (const column of description.columns) {
-      fields.set(rename(column.name), describedType(column));
-      if (isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
+      const name = rename(column.name);
+      const isTyped = this.infersTypes || this.declared.has(name);
+      fields.set(name, isTyped ? describedType(column) : NULL_TYPE);
+      if (isTyped && isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
     }
 
     const columns = this.toColumns(fields);
     const described = { kind: "struct", fields: columns } as const;
     const timed = this.timePath && withEventTime(described, this.timePath);
-    const rule = stringRuleOf(this.context, description);
+    const rule = this.infersTypes ? stringRuleOf(this.context, description) : "text";
     const origin = { type: timed ?? described, rule, columns, omitted: this.omit };
-    return { origin, decoders, timePath: timed && this.timePath };
+    return { origin, decoders, hasCells: untyped === true, timePath: timed && this.timePath };
   }
 }
 

@@ -147,7 +147,7 @@ export class PartFiles implements FileSet {
     this.hasSkipped = true;
     const { context, target } = this.output;
     context.log.warn(
-      `${target}: records whose positions are already in part files are skipped; if the source was recreated or rewritten, use another folder or name_by: auto`,
+      `${target}: records whose positions are already in part files are skipped; if the source was recreated or rewritten, use another folder or name_by: write_time`,
     );
   }
 }

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { requireCodec } from "@mqb/codecs";
-import { isJsonLinesPath, nameHash, openEncryption, openPacker, type Packing, partExtension } from "@mqb/formats";
+import { isJsonLinesPath, nameHash, openEncryption, openPacker, type Packing } from "@mqb/formats";
 import {
   AbortScope,
   ACCEPTED,
@@ -16,6 +16,7 @@ import {
 } from "@mqb/sdk";
 import type { FieldWatch } from "@mqb/sdk/unstable";
 import { type Bucket, STATE_FOLDER } from "../bucket.ts";
+import { fileExtension } from "../folder-format.ts";
 import { Losses } from "../losses.ts";
 import { BatchFiles } from "./batch-files.ts";
 import { withChangeColumns } from "./change-columns.ts";
@@ -81,14 +82,13 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
   const { root } = folders;
   // The temporary directory may be small or in memory.
   const spoolDirectory = isLocal ? `${process.platform === "win32" ? "" : "/"}${root}${STATE_FOLDER}` : tmpdir();
-  const isLines = options.format === "raw" && options.single_line_json === true;
   const output: Output = {
     bucket,
     prefix,
     root,
     target,
     context,
-    extension: options.extension?.replace(/^\./, "") ?? partExtension(isLines ? "json" : options.format, packing),
+    extension: fileExtension(options),
     closing: closing.signal,
     classify: (error) => setup.classify(error),
     createFile: (format) => new DataFile(format, packer, spoolDirectory),
@@ -177,7 +177,11 @@ function formatOpener(
       const parquet = { ...options, omit: folders.fields, eventTime: options.partition_time, target: output.target };
       const open = (state: string | undefined) =>
         openParquetFormat(parquet, { ...context, tables: { ...context.tables, describeInput, peekInput } }, state);
-      return await SharedFormat.load(output, name, open, signal);
+      // mq-bridge would take the stored schema for data, so a folder that it could have written has none.
+      const storesSchema = isRolling || options.infer_types === true;
+      return storesSchema
+        ? await SharedFormat.load(output, name, open, signal)
+        : new SharedFormat(await open(undefined));
     }
     const open = (state?: string): FileFormat => {
       const format = openRecordFormat(records, losses.add, isRolling || mode === "single", state);

@@ -52,7 +52,7 @@ export class CsvEncoder {
     separator: number;
     quote: number | null;
     delimiter: Uint8Array;
-    nullMarker: string;
+    nullMarker?: string;
     backslashNull: boolean;
   };
   private readonly onLoss: OnLoss | undefined;
@@ -64,7 +64,8 @@ export class CsvEncoder {
     this.nested = csv.nested ?? "flatten";
     this.preservesFields = csv.onMismatch === undefined && csv.columns.length === 0;
     const { separator = 44, quote = 34 } = kernelDialect(csv, delimiter);
-    this.dialect = { separator, quote, delimiter, nullMarker: csv.nullMarker ?? "", backslashNull: csv.backslashNull };
+    this.dialect = { separator, quote, delimiter, backslashNull: csv.backslashNull };
+    if (csv.nullMarker !== undefined) this.dialect.nullMarker = csv.nullMarker;
     this.onLoss = onLoss;
   }
 
@@ -104,7 +105,8 @@ export class CsvEncoder {
 
   /** Returns the bytes that extend a row by `count` nulls. */
   nullCells(count: number): Buffer {
-    return Buffer.from((String.fromCharCode(this.dialect.separator) + this.dialect.nullMarker).repeat(count));
+    const { separator, nullMarker = "" } = this.dialect;
+    return Buffer.from((String.fromCharCode(separator) + nullMarker).repeat(count));
   }
 
   /** Returns the fields of the batch that have a value but no column. None if there are too many for one file. */
@@ -217,7 +219,7 @@ export class CsvEncoder {
 
   /** Whether any row may be empty, which would drop all data of its record. */
   private hasEmptyRow(rows: Buffer, columns: readonly string[]): boolean {
-    const { separator, quote, delimiter, nullMarker } = this.dialect;
+    const { separator, quote, delimiter, nullMarker = "" } = this.dialect;
     const cells = columns.map(() => nullMarker).join(String.fromCharCode(separator));
     const row = Buffer.concat([
       cells === "" && quote !== null ? Buffer.of(quote, quote) : Buffer.from(cells),

@@ -1,6 +1,4 @@
-import { CODEC_SUFFIX } from "@mqb/codecs";
 import { type Metadata, SOURCE_PART, SOURCE_SNAPSHOT } from "@mqb/core/plugin";
-import type { Packing } from "../packing.ts";
 
 /** The source position of a message, as used in part names. */
 export interface SourcePosition {
@@ -142,10 +140,4 @@ export function parsePartName(name: string): PartRange | undefined {
     end: BigInt(match[4]!),
   };
   return range.start <= range.end ? range : undefined;
-}
-
-/** Combines the extensions of the format, the codec and encryption (`.enc`). */
-export function partExtension(format: string, { compression, cipher }: Packing): string {
-  const records = { raw: "bin", csv: "csv", parquet: "parquet", json_array: "json" }[format] ?? "jsonl";
-  return `${records}${compression ? CODEC_SUFFIX[compression] : ""}${cipher ? ".enc" : ""}`;
 }

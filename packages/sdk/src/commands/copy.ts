@@ -1,4 +1,4 @@
-import type { EndpointUri, FindService } from "@mqb/core/plugin";
+import type { EndpointUri, FindService, InputCapabilities } from "@mqb/core/plugin";
 import type { EndpointTraits, StepTraits } from "./traits.ts";
 
 /** An endpoint's configuration as the user wrote it, before validation and without defaults. */
@@ -110,6 +110,12 @@ export interface CopyDefinition {
   source?(written: RawConfig, request: CopyRequest): CopySource;
   /** @throws A `config` error if the request cannot be honored. */
   target?(written: RawConfig, request: CopyRequest): CopyTarget;
+  /**
+   * Adds the defaults of a target or of dead letters that depend on what the source can do. It is called last, once the source
+   * has its position and its steps.
+   * @param input `undefined` if the messages come from an application.
+   */
+  forInput?(config: RawConfig, input: InputCapabilities | undefined): RawConfig;
   /**
    * Called instead of `target` for the endpoint of `dead_letter` or `dlq`. Letters keep their own format, so it adds only the
    * defaults without which a lost message would count as stored.

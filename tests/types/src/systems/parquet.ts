@@ -84,7 +84,7 @@ export function parquet(python: string): System {
           return contentsOf(new Map(types), rows.map(fieldsOf));
         },
         inputs: (table) => ({ file: file(table) }),
-        output: file,
+        output: (table) => ({ file: { ...file(table).file, infer_types: true } }),
         async [Symbol.asyncDispose]() {
           child.stdin.end();
           await once(child, "close");

@@ -54,6 +54,6 @@
 - what: "filter.on_error outside its values"
   yaml: '{input: {memory: {topic: a}, middlewares: [{filter: {expression: "a > 1", on_error: skip}}]}}'
   error: ["filter.on_error", "fail", "drop"]
-- what: "an object_store sink on name_by: auto, also nested, behind an input that tracks no positions"
+- what: "an object_store sink on name_by: auto, also nested, behind a switch without a default"
   yaml: '{input: {kafka: {topic: a, url: "localhost:9092"}}, output: {switch: {when: [{if: "a > 1", to: {object_store: {url: "s3://b/p"}}}]}}}'
-  note: ["write_time", "group_id"]
+  note: ["write_time", "removes messages"]
