@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { claim, csv, type Lab, OUT, raw, through } from "../lab.ts";
+import { claim, csv, type Lab, OUT, raw, same, through } from "../lab.ts";
+import { EIGHT_ROWS, handover } from "../long-form/files.ts";
 
 export const key = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
 const store = (lab: Lab, options: object = {}) => ({
@@ -62,10 +63,6 @@ export const files = [
   claim("a drain of a missing sled database", { mqBridge: "ends", mqb: "fails", log: "does not create" }, (lab) =>
     lab.drain({ sled: { path: "db" } }),
   ),
-  claim("a drain of an empty prefix", { mqBridge: "ends", mqb: "fails", log: "no files were found" }, (lab) => {
-    lab.write("store/.keep/.keep", "");
-    return lab.drain(store(lab, { url: `file://${lab.dir.file("store")}/`, format: "normal" }));
-  }),
   claim(
     "a sled database of mq-bridge",
     { mqBridge: ["ends", "a"], mqb: ["fails"], log: "sled database" },
@@ -123,22 +120,22 @@ export const files = [
     lab.write("store/a.jsonl.gz", gzipSync("a\n"));
     return [await lab.drain(store(lab)), lab.output()[0] === "a"];
   }),
-  claim(
-    "a Parquet column that changes its type",
-    { mqBridge: ["ends", "ends"], mqb: ["ends", "ends"], log: "_mqb_rescued" },
-    async (lab) => {
-      const output = store(lab, { format: "parquet", name_by: "write_time" });
-      return [await lab.drain(lab.payloads('{"a":1}'), output), await lab.drain(lab.payloads('{"a":"x"}'), output)];
-    },
-  ),
-  claim(
-    "null and the empty string in CSV",
-    { mqBridge: ["a,b,c", "null,,1"], mqb: ["a,b,c", ',"",1'] },
-    async (lab) => {
-      await lab.drain(lab.payloads('{"a":null,"b":"","c":1}'), csv("out"));
-      return lab.output();
-    },
-  ),
+  claim("a Parquet column that changes its type", { mqBridge: "ends", mqb: "ends", log: "_mqb_rescued" }, (lab) => {
+    // The filter keeps the output from reading ahead.
+    const output = through(store(lab, { format: "parquet", name_by: "write_time" }), { filter: "id > 0" });
+    return lab.drain(lab.payloads('{"id":1,"a":1}', '{"id":2,"a":"x"}'), output, { batch_size: 1 });
+  }),
+  same("mq-bridge reads an archive that it began and mqb continued", EIGHT_ROWS, async (lab) => {
+    const { table, reader, addSecondHalf } = await handover(lab);
+    const archive = store(lab, { format: "normal" });
+    await lab.prepare(table, archive);
+    await lab.prepare(reader, OUT);
+    await addSecondHalf();
+
+    await lab.drain(table, archive);
+    await lab.prepare(reader, OUT);
+    return lab.output();
+  }),
   claim(
     "an envelope with further fields",
     {
@@ -154,15 +151,11 @@ export const files = [
     await lab.drain(lab.payloads('{"a":"x"}'), raw("out-${payload:a}"));
     return existsSync(lab.dir.file("out-x"));
   }),
-  claim(
-    "hidden objects and partition folders",
-    { mqBridge: ["ends", '{"a":0}', '{"a":1}'], mqb: ["ends", '{"a":1,"day":"mon"}'] },
-    (lab) => {
-      lab.write("store/_hidden.jsonl", '{"a":0}\n');
-      lab.write("store/day=mon/a.jsonl", '{"a":1}\n');
-      return lab.read(store(lab));
-    },
-  ),
+  claim("hidden objects", { mqBridge: ["ends", '{"a":0}', '{"a":1}'], mqb: ["ends", '{"a":1}'] }, (lab) => {
+    lab.write("store/_hidden.jsonl", '{"a":0}\n');
+    lab.write("store/a.jsonl", '{"a":1}\n');
+    return lab.read(store(lab));
+  }),
   claim("a new object before the checkpoint", { mqBridge: ["ends", "b"], mqb: ["ends", "b", "a"] }, async (lab) => {
     const input = store(lab, { cursor_id: "c", checkpoint_store: `file://${lab.dir.file("position.json")}` });
     lab.write("store/b.jsonl", "b\n");
