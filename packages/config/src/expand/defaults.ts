@@ -25,7 +25,7 @@ import {
   stepsOf,
 } from "./tree.ts";
 
-type Role = keyof Pick<CopyDefinition, "source" | "target" | "deadLetter">;
+type Role = Exclude<keyof CopyDefinition, "forInput">;
 type Request = Omit<CopyRequest, "uri" | "peer" | "sameType" | "service">;
 
 /** A reference to a field or to metadata that has no filter, such as `default`, to handle a missing value. */
