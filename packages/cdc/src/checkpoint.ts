@@ -42,6 +42,8 @@ export interface ChangeCheckpointSetup {
   readonly source: string;
   /** Names the checkpoint in errors. */
   readonly id: string;
+  /** The key under which mq-bridge stores the phase of `capture_all`, which it runs as a `sequence`. */
+  readonly phaseKey?: string | undefined;
 }
 
 export interface StoredPosition {
@@ -174,6 +176,16 @@ export class ChangeCheckpoint {
     return found && this.parse<T>(found.value);
   }
 
+  /** Whether mq-bridge has reached its last phase, the stream. It stores the index and the phases, as in `1 sqlx,postgres_cdc`. */
+  async hasFinishedPhases(): Promise<boolean> {
+    const { phaseKey } = this.setup;
+    const [entry] = phaseKey === undefined ? [] : await this.store.getMany([phaseKey]);
+    if (!entry) return false;
+
+    const [index, phases = ""] = Buffer.from(entry.value).toString("utf8").split(" ");
+    return index === String(phases.split(",").length - 1);
+  }
+
   writeDocument(name: Document, value: unknown): Promise<void> {
     return this.trackWrite(this.write(`:${name}`, JSON.stringify(value)));
   }
@@ -201,6 +213,7 @@ export class ChangeCheckpoint {
     await this.checkFormats();
     const mirrored = await this.readDocument<object>("tables").catch(() => undefined);
     if (mirrored) await this.writeDocument("tables", { ...mirrored, server: "" });
+    if (this.setup.phaseKey !== undefined) await this.store.deleteMany([this.setup.phaseKey]);
     await this.position.clear();
     await this.store.deleteMany(
       [":server", ":incarnation", ":backfill", ":history", ":reader", ...(mirrored ? [] : [":tables"])].map(

@@ -116,6 +116,9 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     if (this.consume === "snapshot" && this.context.acks.load) return { isDone: false };
 
     const progress = this.context.session.get(PROGRESS) ?? (await this.checkpoint?.readDocument<Progress>("backfill"));
+    // `null` is a reset, which overrides what mq-bridge has finished.
+    if (progress === undefined && (await this.checkpoint?.hasFinishedPhases())) return { isDone: true };
+
     return progress && "done" in progress
       ? { isDone: true, overlap: progress.overlap }
       : { isDone: false, from: progress ?? undefined };

@@ -1,7 +1,8 @@
 import { fileURLToPath } from "node:url";
 import { createBridge, createRegistry } from "@mqb/core";
+import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, runProcess, TempDir } from "@mqb/testkit";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import plugin from "../src/index.ts";
 import { createSlotDatabase, type SlotDatabase } from "./cdc/slots.ts";
 
@@ -27,7 +28,7 @@ async function checkpoint(input: object, ...words: readonly string[]): Promise<s
 /** The ids of the rows that a drain reads now. */
 async function drained(input: object): Promise<number[]> {
   const sink = new CollectingPublisher();
-  const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: sink } })]);
+  const registry = createRegistry([plugin, standard, fakePlugin({ sink: { publisher: sink } })]);
   const route = createBridge({ registry }).route("r", {
     startup_timeout_ms: 60_000,
     input,
@@ -79,5 +80,19 @@ describe("mqb checkpoint", () => {
     await checkpoint(input, "reset");
     expect(await queryValue("SELECT count(*) FROM copies")).toBe("0");
     expect(await drained(input)).toEqual([]);
+  });
+
+  it("resets a backfill that mq-bridge has finished", async () => {
+    const own = await createSlotDatabase();
+    onTestFinished(() => own.drop());
+    await own.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); CREATE PUBLICATION p FOR TABLE t");
+    await own.sql(`SELECT pg_create_logical_replication_slot('${own.slot}', 'pgoutput')`);
+    await dir.write("phases.json", JSON.stringify({ "sequence:c": "2 sqlx,sqlx,postgres_cdc" }));
+    const position = { slot_name: own.slot, cursor_id: "c", checkpoint_store: dir.file("phases.json") };
+    const input = { postgres_cdc: { url: own.url, publication: "p", consume: "capture_all", ...position } };
+    expect(await drained(input)).toEqual([]);
+
+    await checkpoint(input, "reset");
+    expect(await drained(input)).toEqual([1]);
   });
 });

@@ -1,4 +1,4 @@
-import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
+import { CaptureSource, ChangeCheckpoint, consumeOf } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
 import { databaseLocation, sourceTableName, valueOptionsOf } from "@mqb/sql/unstable";
 import type pg from "pg";
@@ -27,8 +27,9 @@ export async function openCheckpoint(
   const id = config.cursor_id ?? slotOf(config);
   const location = databaseLocation(config.url, dialect, context.baseDir);
   const holder = `replication slot "${slotOf(config)}"`;
+  const phaseKey = consumeOf(config) === "capture_all" ? `sequence:${id}` : undefined;
   return ChangeCheckpoint.open(
-    { store, holder, location, id, key: `postgres_cdc:${id}`, source: sourceOf(config) },
+    { store, holder, location, id, phaseKey, key: `postgres_cdc:${id}`, source: sourceOf(config) },
     context,
   );
 }
