@@ -117,6 +117,7 @@ export { creationLog } from "./creation-log.ts";
 export type { Failure } from "./errors.ts";
 export { checkpointErrors } from "./errors.ts";
 export { lenientField } from "./expression-options.ts";
+export { KEY_NEEDS_SHORT_FORM, keyAsIdField } from "./commands/key.ts";
 export { FieldWatch, listsAllFields, templateReferences } from "./field-watch.ts";
 export { decimal, type FieldMeta, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";

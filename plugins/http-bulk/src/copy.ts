@@ -1,6 +1,6 @@
 import { errors } from "@mqb/sdk";
 import type { CopyDefinition, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
-import { isMap } from "@mqb/sdk/unstable";
+import { isMap, keyAsIdField } from "@mqb/sdk/unstable";
 
 const STORES_POSITION = "stores its position in checkpoint_store";
 
@@ -23,10 +23,14 @@ export const apiCopy: CopyDefinition = {
 /** The option that names the index. */
 type IndexOption = "index" | "collection";
 
-/** A copy writes to the index that its URI names. */
-export function indexTargetCopy(option: IndexOption): CopyDefinition {
+/**
+ * A copy writes to the index that its URI names.
+ * @param withKey Replaces the option `key`.
+ */
+export function indexTargetCopy(option: IndexOption, withKey = keyAsIdField): CopyDefinition {
   return {
-    target(config, { uri, isSourceStored }) {
+    target(written, { uri, isSourceStored }) {
+      const config = withKey(written, uri.scheme);
       // A collection has a schema, so only an index gets these defaults.
       const defaults = { infer_types: true, ...(isSourceStored && config["mode"] == null && { protect_fields: true }) };
       return { config: { ...(option === "index" && defaults), ...requireName(config, option, uri.scheme) } };
@@ -52,6 +56,12 @@ export function indexCopy(option: IndexOption, canFollow = false): CopyDefinitio
     }),
   };
 }
+
+/** Qdrant always replaces a point by its field `id`. Validation rejects any other key. */
+export const pointCopy: CopyDefinition = {
+  ...indexCopy("collection"),
+  ...indexTargetCopy("collection", ({ key, ...others }) => (key == null || key === "id" ? others : { ...others, key })),
+};
 
 /** Rejects a URI without an index. A route defaults the index to its own name, which a copy does not have. */
 function requireName(config: RawConfig, option: IndexOption, scheme: string): RawConfig {

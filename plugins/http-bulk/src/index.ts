@@ -5,7 +5,7 @@ import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
 import type * as z from "zod";
 import { type HttpBulkConfig, schema } from "./config.ts";
 import { bulkConnector, resumeCursor } from "./connector.ts";
-import { apiCopy, indexCopy, indexTargetCopy, indexTraits } from "./copy.ts";
+import { apiCopy, indexCopy, indexTargetCopy, indexTraits, pointCopy } from "./copy.ts";
 import {
   elasticsearch,
   elasticsearchSchema,
@@ -108,7 +108,7 @@ const connectors: readonly Connector[] = [
       // New points do not sort after the stored id.
       restartWarning: () =>
         "a collection cannot be followed, so each start reads all points again; add a deduplication step to omit known ones",
-      copy: indexCopy("collection"),
+      copy: pointCopy,
       examples: [
         { description: "Export the points", command: 'mqb copy "$QDRANT/books" points.jsonl' },
         { description: "Import points", command: 'mqb copy points.jsonl "$QDRANT/restored"' },

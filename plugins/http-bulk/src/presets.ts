@@ -1,6 +1,7 @@
 import { isJsonObject } from "@mqb/json";
 import { toHttpUrl } from "@mqb/net/http-client";
 import { type ErrorCode, field, hasTokens, integer } from "@mqb/sdk";
+import { KEY_NEEDS_SHORT_FORM } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { type Api, isIndexName, type Product } from "./api.ts";
 import {
@@ -51,6 +52,19 @@ const idField = (fallback: string) =>
       ...OUTPUT,
     });
 
+/** The expansion of the short form replaces this option, so it is invalid wherever it remains. */
+const shortFormKey = (description: string, error: string) =>
+  z
+    .string()
+    .nullish()
+    .refine((value) => value == null, { error })
+    .meta({ description: `In a short route or a copy: ${description}`, examples: ["id"], ...OUTPUT });
+
+const documentKey = shortFormKey(
+  "the field that identifies a document, of which the latest version is kept. It stands for `id_field`.",
+  KEY_NEEDS_SHORT_FORM,
+).meta({ "x-mqb-template": "required" });
+
 const inferTypes = (more = "") =>
   field(z.boolean(), false, {
     description: `Index CSV cells with the inferred types of their columns${more}. \`mqb copy\` sets it.`,
@@ -94,6 +108,7 @@ export const meilisearchSchema = z
       description:
         "The field that holds the id. Default: that of the index. A new index gets the source's integer or UUID key column, or `_mqb_id` for any other key; without a key, the server infers it.",
     }),
+    key: documentKey,
     id_field: idField("the value of the primary key"),
     infer_types: inferTypes(", and honor headers such as `price:number`"),
     ...modeFields,
@@ -109,7 +124,7 @@ export const meilisearchSchema = z
     "x-mqb-examples": [{ url: "http://localhost:7700", index: "books" }],
     "x-mqb-plaintext": { schemes: { http: "https://", meilisearch: "meilisearch+https://" } },
     "x-mqb-groups": {
-      common: "url index api_key primary_key mode",
+      common: "url index api_key key primary_key mode",
     },
     "x-mqb-default-batch-size": 50_000,
   });
@@ -192,6 +207,7 @@ export function meilisearch(config: z.output<typeof meilisearchSchema>, route: s
 const elasticsearchOptions = z.strictObject({
   ...presetFields,
   index: name("Index, alias or data stream."),
+  key: documentKey,
   id_field: idField("the field `_id` or `id`, or else a generated id"),
   infer_types: inferTypes(),
   ...modeFields,
@@ -204,7 +220,7 @@ export const elasticsearchSchema = elasticsearchOptions.meta({
     schemes: { http: "https://", elasticsearch: "elasticsearch+https://", opensearch: "opensearch+https://" },
   },
   "x-mqb-groups": {
-    common: "url index api_key id_field mode",
+    common: "url index api_key key id_field mode",
   },
 });
 
@@ -270,6 +286,7 @@ export function elasticsearch(config: z.output<typeof elasticsearchSchema>): Api
 const typesenseOptions = z.strictObject({
   ...presetFields,
   collection: name("An existing collection."),
+  key: documentKey,
   id_field: idField("the field `id`"),
 });
 
@@ -277,7 +294,7 @@ export const typesenseSchema = typesenseOptions.meta({
   "x-mqb-examples": [{ url: "http://localhost:8108", collection: "books" }],
   "x-mqb-plaintext": { schemes: { http: "https://", typesense: "typesense+https://" } },
   "x-mqb-groups": {
-    common: "url collection api_key id_field",
+    common: "url collection api_key key id_field",
   },
 });
 
@@ -306,6 +323,10 @@ export function typesense(config: z.output<typeof typesenseSchema>): Api {
 const qdrantOptions = z.strictObject({
   ...presetFields,
   collection: name("An existing collection."),
+  key: shortFormKey(
+    "the field that identifies a point, of which the latest version is kept. It can only be `id`.",
+    "a point is always replaced by its field id; remove key, and set that field with an edit step if it has another name",
+  ),
   wait: field(z.boolean(), true, { description: "Acknowledge only after Qdrant has applied the change.", ...OUTPUT }),
   ...checkpointFields,
 });

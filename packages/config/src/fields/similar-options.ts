@@ -28,7 +28,7 @@ const SYNONYMS: readonly (readonly string[])[] = [
   "cursor_column incremental watermark order_by tracking_column replication_key cursor_field incrementing_column",
   "query find receive_query sql select statement",
   "receive_query filter where",
-  "partition_key id_field key primary_key message_group_id pk id upsert_key upsert_fields on_conflict unique",
+  "partition_key key id_field primary_key message_group_id pk id upsert_key upsert_fields on_conflict unique",
   "database db dbname",
   "username basic_auth user login sasl_username",
   "password basic_auth pass pwd passwd sasl_password",
