@@ -46,15 +46,21 @@ export type ChangeMode = "apply" | "append" | "reject";
 /**
  * Decides how a sink treats change events. Declare the capability `appliesChanges` if the result is `apply`.
  * @param applyChanges The sink's option `apply_changes`, which must have no default.
+ * @param onlyInserts No option asks the sink to replace records. By default, it then keeps a log of the events that its route
+ * captures, as in mq-bridge. It still applies those of a mirror, and those that the input is told to decode.
  */
 export function changeMode(
   applyChanges: boolean | null | undefined,
   { routeInput, storesDeadLetters }: Pick<OpenContext, "routeInput" | "storesDeadLetters">,
+  onlyInserts = false,
 ): ChangeMode {
   if (applyChanges != null) return applyChanges ? "apply" : "append";
   // A failed delete or truncate must not remove earlier dead letters.
   if (storesDeadLetters) return "append";
-  return routeInput?.changes ? "apply" : "reject";
+  if (!routeInput?.changes) return "reject";
+
+  const keepsLog = onlyInserts && !routeInput.mirrors && !routeInput.forwardsChanges;
+  return keepsLog ? "append" : "apply";
 }
 
 /**

@@ -80,7 +80,7 @@ export const sqlxSchema = z
     apply_changes: flag.meta({
       ...output,
       description:
-        "With `columns` or without `table`: `true` applies change events from any input, by `key` or else by the primary key; `false` writes them as ordinary rows. Default: the events of a CDC input are applied, and any other event fails.",
+        "With `columns` or without `table`: `true` applies change events from any input, by `key` or else by the primary key; `false` writes them as ordinary rows. A short route or a copy sets `true` for a CDC input. Default: the events of a CDC input are applied with `key`, with `on_conflict: update`, without `table` or in a mirror, and otherwise inserted; any other event fails.",
     }),
     exactly_once: flag.meta({
       ...output,

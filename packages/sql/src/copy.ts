@@ -13,6 +13,7 @@ import { cursorTable } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, slotEffect } from "./change-capture.ts";
 import { dialectFor } from "./database.ts";
 import { invalidConfig } from "./errors.ts";
+import { writesColumns } from "./sink/mode.ts";
 
 const TABLE_TOKEN = `\${metadata:${CHANGE_METADATA.table}}`;
 const FILE_PER_TABLE = `'export/?extension=csv' or 's3://bucket/\${metadata:table}/?extension=csv'`;
@@ -59,6 +60,7 @@ export const copy: CopyDefinition = {
     // A remote sender could exhaust a sequence with one large key.
     return { config: isSourceStored && passesSequences ? { advance_sequences: true, ...config } : config };
   },
+  canApplyChanges: writesColumns,
 };
 
 /** `schema` qualifies the name that is taken from the source, as it does one that is written. */

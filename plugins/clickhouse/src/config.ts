@@ -65,7 +65,7 @@ const options = z.strictObject({
     .meta({
       ...OUTPUT,
       description:
-        "Without `columns`: `true` applies change events from any input; `false` inserts them as ordinary rows. Default: the events of a CDC input are applied, and any other event fails.",
+        "Without `columns`: `true` applies change events from any input; `false` inserts them as ordinary rows. A short route or a copy sets `true` for a CDC input. Default: the events of a CDC input are inserted, except in a mirror, and any other event fails.",
     }),
   load_mode: z
     .enum(["replace"])
@@ -194,7 +194,8 @@ export function validateTableName(name: string): string | undefined {
 
 /** A sink with `columns` only appends. */
 export function changeModeOf(config: Config, context: Parameters<typeof changeMode>[1]): ChangeMode {
-  return config.columns ? "append" : changeMode(config.apply_changes, context);
+  const onlyInserts = true;
+  return config.columns ? "append" : changeMode(config.apply_changes, context, onlyInserts);
 }
 
 export function check(config: Config, { side }: CheckContext): Diagnostic[] {

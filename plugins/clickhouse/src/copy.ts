@@ -47,4 +47,5 @@ export const copy: CopyDefinition = {
       },
     };
   },
+  canApplyChanges: (config) => config["columns"] == null && config["lookup_query"] == null,
 };

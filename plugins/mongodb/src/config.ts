@@ -1,7 +1,7 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
 import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
 import { type ChangeMode, changeMode, RESTART_IF_EMPTY } from "@mqb/sdk/tables";
-import { parseTemplate } from "@mqb/sdk/unstable";
+import { KEY_NEEDS_SHORT_FORM, parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { analyzeLookup, parseFilter, sourceStages, streamFilter, TOKEN } from "./query.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
@@ -116,15 +116,26 @@ const options = z.strictObject({
     ...OUTPUT,
     "x-mqb-template": "required",
     description:
-      "The payload field, or a template of payload and metadata values, that becomes `_id`. Default with `format: raw`: the field `_id`, or else the whole key of the source's table.",
+      "The payload field, or a template of payload and metadata values, that becomes `_id`. Default with `format: raw`: the field `_id`, or else as `default_id` says. An applied change event has the key of its row.",
   }),
+  key: z
+    .string()
+    .nullish()
+    .refine((key) => key == null, { error: `${KEY_NEEDS_SHORT_FORM}, with upsert: true` })
+    .meta({
+      ...OUTPUT,
+      "x-mqb-template": "required",
+      description:
+        "In a short route or a copy: the field that identifies a document, of which the latest version is kept. It stands for `id_field` with `upsert: true`.",
+      examples: ["id"],
+    }),
   upsert: z
     .boolean()
     .nullish()
     .meta({
       ...OUTPUT,
       description:
-        "`true`: a message replaces the document with its `_id`. `false`: it counts as a duplicate. Default: on if `_id` is derived from the source's key, or if the input reads updated rows again, as a SQL cursor does.",
+        "`true`: a message replaces the document with its `_id`. `false`: it counts as a duplicate. Default: on if `_id` is derived from the source's key, or with `id_field` if the input reads updated rows again, as a SQL cursor does.",
     }),
   merge: field(z.boolean(), false, {
     ...OUTPUT,
@@ -144,22 +155,22 @@ const options = z.strictObject({
   default_id: field(z.enum(["message_id", "object_id"]), "message_id", {
     ...OUTPUT,
     description:
-      "With `format: raw`, the `_id` of a document that has none. `object_id`, the default of `mqb copy`, is a new ObjectId, unless the input repeats its message ids, which then prevent duplicates.",
+      "With `format: raw`, the `_id` of a document that has none. `object_id`, the default of `mqb copy`, is the key of the source's row, or else a new ObjectId, unless the input repeats its message ids, which then prevent duplicates. `upsert: true` and `merge` also use the row's key.",
   }),
   infer_types: field(z.boolean(), false, {
     ...OUTPUT,
     description:
       "With `format: raw`, store CSV cells with the inferred types of their columns, and a column `a.b` as the field `b` of `a`. `mqb copy` sets it.",
   }),
-  typed_values: field(z.boolean(), true, {
+  typed_values: field(z.boolean(), false, {
     ...OUTPUT,
     description:
-      "With `format: raw`, store the columns that the input describes as Date, Decimal128, Binary, UUID and Int64. `false` stores their JSON values.",
+      "With `format: raw`, store the columns that the input describes as Date, Decimal128, Binary, UUID and Int64. Otherwise they keep their JSON values. `mqb copy` sets it.",
   }),
   inexact_values: field(z.enum(["keep", "round", "fail"]), "keep", {
     ...OUTPUT,
     description:
-      "For a time with more than milliseconds, or a number with more than 34 digits. `keep` stores the rounded value, and the exact one as a string in the field `NAME__exact`. `round` stores only the rounded value. `fail` rejects the message.",
+      "With `typed_values`, for a time with more than milliseconds, or a number with more than 34 digits. `keep` stores the rounded value, and the exact one as a string in the field `NAME__exact`. `round` stores only the rounded value. `fail` rejects the message.",
   }),
   merge_tables: field(z.boolean(), false, {
     ...OUTPUT,
@@ -172,7 +183,7 @@ const options = z.strictObject({
     .meta({
       ...OUTPUT,
       description:
-        "`true` applies change events from any input as upserts and deletes; `false` inserts them. Default, if `id_field` depends only on the payload or with `format: raw` and no `id_field`: the events of a CDC input are applied, and any other event fails. Otherwise, and with `report_outcome`, they are inserted.",
+        "`true` applies change events from any input as upserts and deletes; `false` inserts them. A short route or a copy sets `true` for a CDC input. Default: the events of a CDC input are inserted, except with `upsert`, with `merge_tables` or in a mirror; any other event fails if `_id` would identify its row.",
     }),
   load_mode: z
     .enum(["replace"])
@@ -223,7 +234,7 @@ export const schema = options.meta({
   "x-mqb-examples": [{ url: "mongodb://localhost", database: "shop", collection: "orders" }],
   "x-mqb-plaintext": { schemes: { mongodb: "tls=true in the URL or tls.required" } },
   "x-mqb-groups": {
-    common: "url database collection consume receive_query pipeline format id_field upsert merge load_mode",
+    common: "url database collection consume receive_query pipeline format key id_field upsert merge load_mode",
     "source of changes (CDC)": "change_stream cursor_id checkpoint_store restart_if_empty old_values mirror",
     "target of changes (CDC)": "apply_changes merge_tables",
     "work queue": "meta_collection polling_interval_ms lock_timeout_ms ttl_seconds capped_size_bytes",
@@ -283,11 +294,28 @@ export function isLookup(config: Config): boolean {
   return Boolean(config.find ?? config.aggregate_query);
 }
 
-/** An `_id` from the message id or from metadata identifies an event, not a row, so such a sink appends by default. */
+/**
+ * Whether the sink can find the document of a row. An `_id` from the message id or from metadata identifies an event instead.
+ * @param config It need not be validated.
+ */
+export function writesRowsById(config: Partial<Record<keyof Config, unknown>>, isRaw: boolean): boolean {
+  const replies = config.report_outcome || config.request_reply || config.find || config.aggregate_query;
+  if (replies) return false;
+  return config.id_field ? !String(config.id_field).includes("${metadata:") : isRaw;
+}
+
 export function changeModeOf(config: Config, context: RouteContext): ChangeMode {
-  const keyedByRow = config.id_field ? !config.id_field.includes("${metadata:") : formatOf(config, context) === "raw";
-  const canApply = keyedByRow && !config.report_outcome && !config.request_reply && !isLookup(config);
-  return canApply || config.apply_changes ? changeMode(config.apply_changes, context) : "append";
+  const canApply = writesRowsById(config, formatOf(config, context) === "raw");
+  const onlyInserts = !config.upsert && !config.merge && !config.merge_tables;
+  return canApply || config.apply_changes ? changeMode(config.apply_changes, context, onlyInserts) : "append";
+}
+
+/**
+ * Whether an ordinary row without an `_id` gets its source's key as one. An upsert needs that, because a message id does not
+ * identify a row.
+ */
+export function prefersRowKey(config: Config): boolean {
+  return config.default_id === "object_id" || config.upsert === true || config.merge;
 }
 
 /**
@@ -298,7 +326,8 @@ export function upsertsRows(config: Config, context: RouteContext, isDerived: bo
   if (config.merge) return true;
   if (config.upsert != null) return config.upsert;
   if (config.report_outcome || config.request_reply) return false;
-  if (context.routeInput?.rereadsRows) return config.id_field != null || formatOf(config, context) === "raw";
+  if (context.routeInput?.rereadsRows)
+    return config.id_field != null || (formatOf(config, context) === "raw" && prefersRowKey(config));
   return isDerived && !config.load_mode;
 }
 
@@ -411,7 +440,8 @@ function checkDocumentOptions(config: Config, format: Format, report: Diagnostic
     report.error("on_conflict", "on_conflict: fail needs format: raw, without upsert or report_outcome", "remove it");
   if ((format !== "raw" || config.request_reply) && config.on_non_object === "fail")
     report.error("on_non_object", "an envelope holds any payload", "set format: raw, without request_reply");
-  if (format !== "raw" && (config.infer_types || config.default_id === "object_id"))
+  const mayBeRaw = format === "raw" || config.format === "auto";
+  if (!mayBeRaw && (config.infer_types || config.default_id === "object_id"))
     report.error(config.infer_types ? "infer_types" : "default_id", "an envelope has a fixed form", "set format: raw");
   if (format !== "raw" && config.inexact_values !== "keep")
     report.warning("inexact_values", "an envelope stores its payload unchanged", "set format: raw");

@@ -8,11 +8,13 @@ import {
   restartDefault,
   tableTraits,
 } from "@mqb/sdk/commands";
-import { cursorTable } from "@mqb/sdk/unstable";
-import { type Config, modeOf } from "./config.ts";
+import { cursorTable, keyAsIdField } from "@mqb/sdk/unstable";
+import { type Config, modeOf, writesRowsById } from "./config.ts";
 
 const WRAPPING_FORMAT = /^(?:normal|json|text|envelope.*)$/;
 const DOCUMENT_FORMATS: readonly unknown[] = ["raw", "payload"];
+/** A row of a table keeps its key and its column types. */
+const ROW_DEFAULTS = { default_id: "object_id", typed_values: true };
 
 export function traits(written: RawConfig): EndpointTraits {
   const { url, database, collection, format } = written;
@@ -41,24 +43,34 @@ export const copy: CopyDefinition = {
     // In the source's own database, its name would be the source itself.
     const isSame = peer.location === traits(given).location;
     const name = given["collection"] == null && !isSame ? peer.name : undefined;
-    const written = name === undefined ? given : { ...given, collection: name };
+    const written = withKey(name === undefined ? given : { ...given, collection: name });
     requireCollection(written);
     if (written["find"] != null || written["aggregate_query"] != null || written["request_reply"] === true)
       return { config: written };
     // A collection in the path implies a format that the user has not chosen.
     const format = uri.params.some(([name]) => name === "format") ? written["format"] : "raw";
+    if (format === "auto") return { config: { ...ROW_DEFAULTS, ...written } };
     if (!DOCUMENT_FORMATS.includes(format)) return { config: written };
     const decidesConflicts =
       written["upsert"] != null || written["merge"] === true || written["report_outcome"] === true;
     const defaults = {
-      default_id: "object_id",
+      ...ROW_DEFAULTS,
       on_non_object: "fail",
       infer_types: true,
       ...(!decidesConflicts && { on_conflict: "fail" }),
     };
     return { config: { ...defaults, ...written, format } };
   },
+  // `auto` is `raw` for change events.
+  canApplyChanges: (config) => writesRowsById(config, [...DOCUMENT_FORMATS, "auto"].includes(config["format"])),
 };
+
+/** `key` replaces the document with the same id, unless another option says what becomes of it. */
+function withKey(written: RawConfig): RawConfig {
+  const config = keyAsIdField(written, "MongoDB");
+  const replaces = written["key"] != null && written["on_conflict"] == null && written["report_outcome"] !== true;
+  return replaces ? { upsert: true, ...config } : config;
+}
 
 /** A route falls back on its own name, which is the same for all copies. */
 function requireCollection(written: RawConfig): void {

@@ -23,7 +23,7 @@ import {
 import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
 import { BSON, type Db, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
-import { type Config, collectionOf, type Format, formatOf, upsertsRows } from "./config.ts";
+import { type Config, collectionOf, type Format, formatOf, prefersRowKey, upsertsRows } from "./config.ts";
 import { parsePayload, uuidOf, wrap } from "./convert.ts";
 import { nest } from "./nest.ts";
 import { readStoredTypes } from "./stored-types.ts";
@@ -196,7 +196,8 @@ export class WriteBuilder {
 
   /** A log of changes has several messages per key, and so can a queue, whose keys may be used again. */
   private identifiesRows(message: Message): boolean {
-    const { routeInput, storesDeadLetters } = this.context;
+    const { config, routeInput, storesDeadLetters } = this.context;
+    if (!this.idField && !prefersRowKey(config)) return false;
     if (storesDeadLetters || message.metadata.has(CHANGE_METADATA.operation)) return false;
     return routeInput?.rereadsRows === true || !routeInput?.advances;
   }

@@ -210,7 +210,7 @@ describe("capture", () => {
     const { drain } = testBridge();
     const route = {
       input: from.endpoint({ json_mode: "canonical", cursor_id: "c" }),
-      output: to.endpoint({ format: "raw" }),
+      output: to.endpoint({ format: "raw", apply_changes: true }),
       batch_size: 1,
     };
     const bytes = async ({ collection }: typeof to) =>

@@ -61,7 +61,7 @@ describe("sink", () => {
     await db.createCollection(target.collection.collectionName, { validator: { _id: { $ne: 2 } } });
     const route = await testBridge().start({
       input: source.endpoint({ consume }),
-      output: target.endpoint({ format: "raw" }),
+      output: target.endpoint({ format: "raw", apply_changes: consume === "capture_all" }),
       exit_on_empty: true,
       ...(consume === "snapshot" && { on_error: "fail" }),
     });
@@ -105,7 +105,7 @@ describe("source", () => {
     const { send, start } = testBridge();
     await send(source.endpoint(), withMetadata("{}", TRUNCATE));
     await target.collection.insertOne({ _id: uniqueName() });
-    const output = target.endpoint({ format: "raw" });
+    const output = target.endpoint({ format: "raw", ...(consume === "capture_all" && { apply_changes: true }) });
     await (await start({ input: source.endpoint({ consume }), output, exit_on_empty: true })).done;
     expect(await target.documents()).toHaveLength(consume === "snapshot" ? 1 : 2);
   });

@@ -49,7 +49,13 @@ function linesOf({ type, config, middlewares }: ResolvedEndpoint, side: string):
 }
 
 function withoutLifecycle(plan: RoutePlan): string[] {
-  return optionsOf(plan).filter((line) => !LIFECYCLE.some((option) => option.test(line)));
+  const lines = optionsOf(plan).filter((line) => !LIFECYCLE.some((option) => option.test(line)));
+  if (plan.input.type !== "mongodb") return lines;
+
+  // A copy scans a collection, so only the target of a route has changes to apply.
+  return lines
+    .filter((line) => !/^output 0 \w+\.apply_changes /.test(line))
+    .map((line) => line.replaceAll(',"apply_changes":true', ""));
 }
 
 function randomUri(random: Random, endpoints: Readonly<Record<string, string>>): string {

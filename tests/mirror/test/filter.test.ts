@@ -108,7 +108,7 @@ describe("a filter on the columns of change events", () => {
 
 describe("the steps of a change stream", () => {
   const registry = createRegistry([standard, expression, transform, postgres, sqlite]);
-  const table = { sqlx: { url: "sqlite://m.db", table: "t", columns: "auto" } };
+  const table = { sqlx: { url: "sqlite://m.db", table: "t", columns: "auto", apply_changes: true } };
   const problemsOf = (middlewares: object[], output: object = table, consume = "capture_new") => {
     const input = { postgres_cdc: { url: "postgres://app@localhost/shop", publication: "p", consume }, middlewares };
     const { problems } = checkRoute(registry, "r", { input, output });

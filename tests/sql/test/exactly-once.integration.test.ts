@@ -256,7 +256,7 @@ describe("from a cursor", () => {
 });
 
 it.each(["postgres", "mariadb"] as const)(
-  "applies the keyless changes of %s once without an option",
+  "applies the keyless changes of %s once without exactly_once",
   async (server) => {
     await using dir = await TempDir.create();
     const publish = ["ALTER TABLE t REPLICA IDENTITY FULL", "CREATE PUBLICATION p FOR TABLE t"];
@@ -264,7 +264,7 @@ it.each(["postgres", "mariadb"] as const)(
     const target = await createDatabase("sqlite", TABLE);
     const route = {
       input: { ...cdcInput(source, dir, "c", { consume: "capture_new" }) },
-      output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
+      output: { sqlx: { url: target.url, table: "t", columns: "auto", apply_changes: true } },
     };
     await drain(route);
     await source.query("INSERT INTO t VALUES (1), (1), (2)");

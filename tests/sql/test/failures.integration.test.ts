@@ -181,7 +181,7 @@ describe.each(["postgres", "mariadb"] as const)("a mirror of %s", (server) => {
               },
             }
           : cdcInput(source, dir, "c", { consume: mode }),
-      output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
+      output: { sqlx: { url: target.url, table: "t", columns: "auto", apply_changes: true } },
       batch_size: 2,
     };
     async function failTwiceAndRepair(value: string, ids: readonly string[]) {

@@ -59,7 +59,7 @@ it.each([
   await replicated(db);
   await drain({
     input: { sqlx: { url: bothHosts(db, attributes), table: "v", cursor_column: "id" } },
-    output: { sqlx: { url: target.url, table: "t", columns: "auto" } },
+    output: { sqlx: { url: target.url, table: "t", columns: "auto", apply_changes: true } },
   });
   expect(await target.query(ALL)).toEqual([`1|${isStandby}`]);
 });

@@ -8,7 +8,8 @@ const SOURCE = "CREATE TABLE t (sku varchar(12) PRIMARY KEY, price numeric(8,3) 
 const ROW = "INSERT INTO t VALUES ('007', 1.5, '2031-04-05 06:07:08+00', gen_random_uuid())";
 
 function route(side: "input" | "output", middlewares: object[], input: object, target: Database): object {
-  const ends = { input, output: endpointFromUri(uri(target, "b"), "output", registry) };
+  const applies = "postgres_cdc" in input ? "&apply_changes=true" : "";
+  const ends = { input, output: endpointFromUri(uri(target, "b") + applies, "output", registry) };
   return { ...ends, [side]: { ...ends[side], middlewares } };
 }
 

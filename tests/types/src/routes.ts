@@ -70,13 +70,22 @@ export async function replay(recording: Recording, output: object): Promise<Map<
   await drain(
     {
       input: { replay: {} },
-      output: { ...output, middlewares: [{ dlq: { endpoint: { collect: {} } } }] },
+      output: {
+        ...(recording.changes ? applyingChanges(output) : output),
+        middlewares: [{ dlq: { endpoint: { collect: {} } } }],
+      },
       batch_size: 1000,
       concurrency: 1,
     },
     { replay: { consumer, input: { changes: recording.changes } }, collect: { publisher: collector(rejected) } },
   );
   return new Map(rejected.map((message) => [idOf(message), message.metadata.get(DEAD_LETTER.error)!]));
+}
+
+/** Makes a database apply change events, as a copy does. */
+function applyingChanges(output: object): object {
+  const [type = "", config] = Object.entries(output)[0] ?? [];
+  return ["sqlx", "clickhouse", "mongodb"].includes(type) ? { [type]: { apply_changes: true, ...config } } : output;
 }
 
 export function idOf({ payload }: Message): number {

@@ -24,6 +24,7 @@ import {
   stepsOf,
 } from "./tree.ts";
 
+type Role = keyof Pick<CopyDefinition, "source" | "target" | "deadLetter">;
 type Request = Omit<CopyRequest, "uri" | "peer" | "sameType" | "service">;
 
 /** A reference to a field or to metadata that has no filter, such as `default`, to handle a missing value. */
@@ -76,7 +77,7 @@ export function targetDefaults(tree: RouteTree, described: CopySource | undefine
  * Calls the hook of an endpoint and of those nested in it, such as the targets of `fanout`, but not those of its steps.
  * @returns `results` starts with that of the endpoint itself.
  */
-function configure(role: keyof CopyDefinition, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
+function configure(role: Role, written: Endpoint, other: Endpoint, request: Request, scope: Scope) {
   const { side, uri, definition, configPath } = written;
   const { service } = scope.registry;
   const hook = definition?.commands?.copy?.[role];
@@ -134,6 +135,20 @@ export function mayHaveChanges(tree: RouteTree): boolean {
   // Whether a collection is scanned or followed is decided later, with its position.
   const isCollection = storage === "database" && !hasColumns;
   return !PLAIN_CONTENT.has(content) || isCollection || stepsOf(tree).some(isCodec);
+}
+
+/**
+ * Makes a target and its branches apply the events of a change source. The endpoints of steps are not changed, because a failed
+ * delete or truncate must not remove earlier dead letters.
+ */
+export function withAppliedChanges(target: Endpoint): Endpoint {
+  const children = target.children.map(({ at, endpoint }) =>
+    endpoint.side === "output" ? { at, endpoint: withAppliedChanges(endpoint) } : { at, endpoint },
+  );
+
+  const options = optionsOf(target);
+  const applies = options["apply_changes"] == null && target.definition?.commands?.copy?.canApplyChanges?.(options);
+  return { ...target, children, config: applies ? { ...options, apply_changes: true } : target.config };
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   sourceDefaults,
   stepDefaults,
   targetDefaults,
+  withAppliedChanges,
   withFieldWatch,
   withRowSplit,
 } from "./defaults.ts";
@@ -147,6 +148,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   const input = capabilitiesOf(source, flags.drain ?? (endsByItself || isRefresh), scope);
   const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
+    if (input.changes) tree = { ...tree, target: withAppliedChanges(tree.target) };
     tree = withRowSplit(tree, described, input, scope);
     tree = withLastStep(tree, described, scope);
     tree = withFieldWatch(tree, written.target, input, scope);

@@ -120,7 +120,7 @@ export interface InputCapabilities extends AdvancedInputCapabilities, InputCapab
  */
 export interface AdvancedInputCapabilities {
   /**
-   * Whether the source itself creates change events (`mqb.change.*` metadata). Default: `false`. Sinks then apply them
+   * Whether the source itself creates change events (`mqb.change.*` metadata). Default: `false`. Sinks may then apply them
    * as inserts, updates and deletes without `apply_changes: true`.
    *
    * A source that only forwards the metadata of its senders must not declare it, because any sender could then delete

@@ -115,6 +115,11 @@ export interface CopyDefinition {
    * defaults without which a lost message would count as stored.
    */
   deadLetter?(written: RawConfig, request: CopyRequest): CopyTarget;
+  /**
+   * Whether the result of `target` can apply change events. If the source delivers them, the copy then adds `apply_changes: true`,
+   * unless the option is set. A target needs it only if it would otherwise insert the events.
+   */
+  canApplyChanges?(config: RawConfig): boolean;
 }
 
 /** A command that `mqb describe` shows. */

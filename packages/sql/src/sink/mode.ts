@@ -2,8 +2,11 @@ import { hasTokens, type OutputCapabilities } from "@mqb/sdk";
 import { type ChangeMode, changeMode } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
 
+/** The options that say where a message is written. They need not be validated. */
+type Destination = Partial<Record<"table" | "columns" | "insert_query" | "lookup_query", unknown>>;
+
 /** Whether the sink writes each change event to the table that the event names. */
-export function followsSourceTables(config: SqlxConfig): boolean {
+export function followsSourceTables(config: Destination): boolean {
   return config.table == null && config.insert_query == null && config.lookup_query == null;
 }
 
@@ -13,13 +16,16 @@ export function isTemplated({ table }: SqlxConfig): boolean {
 }
 
 /** Whether the sink may write fields to columns. */
-export function writesColumns(config: SqlxConfig): boolean {
+export function writesColumns(config: Destination): boolean {
   return config.columns != null || followsSourceTables(config);
 }
 
 /** What the sink does with a change event. Only a sink that writes columns can apply one, by `key` or the primary key. */
 export function changeModeOf(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): ChangeMode {
-  return writesColumns(config) ? changeMode(config.apply_changes, context) : "append";
+  if (!writesColumns(config)) return "append";
+
+  const onlyInserts = config.table != null && config.key == null && config.on_conflict !== "update";
+  return changeMode(config.apply_changes, context, onlyInserts);
 }
 
 /** Whether the sink writes a drain as one unit. In a mirror, `replace` only concerns the first copy of each table. */

@@ -18,7 +18,15 @@ function mongodbPair(name: string, input: object): Pair {
       return {
         plugins: [pluginDirectory("mongodb")],
         input: { mongodb: { url: url(source), database: "chaos", collection: "in", ...input } },
-        output: { mongodb: { url: url(sink), database: "chaos", collection: "out", format: "raw" } },
+        output: {
+          mongodb: {
+            url: url(sink),
+            database: "chaos",
+            collection: "out",
+            format: "raw",
+            ...(isCapture && { apply_changes: true }),
+          },
+        },
         concurrency: 2,
         rowScale: BROKER_ROW_SCALE,
         source: {

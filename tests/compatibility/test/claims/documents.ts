@@ -158,15 +158,4 @@ export const documents = [
     await lab.drain(lab.message('{"a":1}', { correlation_id: "c" }), endpoint({ format: "raw" }));
     return collection.countDocuments({ a: 1 });
   }),
-  claim("mongodb: a row of a table, copied twice", { mqBridge: ["String", "String"], mqb: ["Date"] }, async (lab) => {
-    const { url } = await postgres(
-      lab,
-      "CREATE TABLE t (id int PRIMARY KEY, at timestamptz); INSERT INTO t VALUES (1, now())",
-    );
-    const { collection, endpoint } = await mongodb(lab);
-    const copy = () => lab.drain({ sqlx: { url, table: "t", cursor_column: "id" } }, endpoint({ format: "raw" }));
-    await copy();
-    await copy();
-    return (await collection.find().toArray()).map(({ at }) => at?.constructor.name);
-  }),
 ];

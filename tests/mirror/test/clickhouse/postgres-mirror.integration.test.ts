@@ -41,7 +41,7 @@ async function setUp(definition = TARGET) {
   const collected = new CollectingPublisher();
   const publisher = { send: collected.send.bind(collected), close: async () => {} };
   const registry = createRegistry([standard, postgres, clickhouse, fakePlugin({ collect: { publisher } })]);
-  const output = { clickhouse: { url: CLICKHOUSE_URL, table: name } };
+  const output = { clickhouse: { url: CLICKHOUSE_URL, table: name, apply_changes: true } };
   return {
     name,
     async run(...statements: string[]) {
@@ -66,9 +66,7 @@ async function setUp(definition = TARGET) {
     },
     /** Sends messages through a new connection, as after a crash. Returns the errors. */
     async send(messages: readonly Message[]) {
-      const sink = await createBridge({ registry }).openPublisher({
-        clickhouse: { ...output.clickhouse, apply_changes: true },
-      });
+      const sink = await createBridge({ registry }).openPublisher(output);
       const outcomes = (await sink.send(batchOf(messages), new AbortController().signal)) ?? [];
       await sink.close();
       return outcomes.flatMap((one) =>

@@ -30,7 +30,7 @@ it("never stores a row that starts to match a filter without its large value", {
   });
 
   const input = { ...cdcInput(source, dir), middlewares: [{ filter: "shown" }] };
-  const output = { mongodb: { url, database: source.name, collection: "t", format: "raw" } };
+  const output = { mongodb: { url, database: source.name, collection: "t", format: "raw", apply_changes: true } };
   const drain = async (name: string) => {
     const route = bridge.route(name, { input, output, exit_on_empty: true, startup_timeout_ms: 60_000 });
     await route.start();

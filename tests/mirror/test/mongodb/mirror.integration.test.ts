@@ -101,7 +101,7 @@ it("mirrors PostgreSQL to MongoDB at any batch size", { timeout: TIMEOUT_MS }, a
   const routes = [];
   for (const size of sizes) {
     const input = { postgres_cdc: { url, publication: "p", slot_name: `${name}_${size}`, consume: "capture_all" } };
-    const output = { mongodb: { ...mongo, collection: `t${size}`, format: "raw" } };
+    const output = { mongodb: { ...mongo, collection: `t${size}`, format: "raw", apply_changes: true } };
     routes.push(await start({ input, output, batch_size: size, concurrency: 4 }));
   }
   const expectEqual = async () => {

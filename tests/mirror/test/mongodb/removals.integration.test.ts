@@ -37,7 +37,7 @@ async function setUp(to: "mongodb" | "postgres", options: object = {}, middlewar
   const input = { ...mongo, collection: "source", cursor_id: "c", receive_query: '{"active":true}', ...options };
   const output =
     to === "mongodb"
-      ? { mongodb: { ...mongo, collection: "target", format: "raw" } }
+      ? { mongodb: { ...mongo, collection: "target", format: "raw", apply_changes: true } }
       : { sqlx: { url: POSTGRES_URL, table: name, columns: "auto", key: "_id", auto_create_table: true } };
   return {
     db,

@@ -67,7 +67,11 @@ async function setUp(ddl: string) {
     bridge,
     mongo,
     ...inputs,
-    copy: (input: object, options: object = {}) => drain(input, { mongodb: { ...mongo, format: "raw", ...options } }),
+    copy(input: object, options: object = {}) {
+      const rows = { format: "raw", default_id: "object_id", typed_values: true };
+      const changes = "postgres_cdc" in input && { apply_changes: true };
+      return drain(input, { mongodb: { ...mongo, ...rows, ...changes, ...options } });
+    },
     documents: (suffix = "") =>
       db
         .collection<Doc>(name + suffix)

@@ -10,7 +10,7 @@ mirrorTargetSuite("mariadb", "postgres");
 
 const TABLE = "CREATE TABLE t (id int PRIMARY KEY, v int)";
 const create = (to: Server) => createMirror("postgres", to, TABLE, "INSERT INTO t VALUES (1, 10), (2, 20)");
-const FIXED = { table: "f", columns: "auto", auto_create_table: true };
+const FIXED = { table: "f", columns: "auto", auto_create_table: true, apply_changes: true };
 
 describe.each(["postgres", "mariadb", "sqlite"] as const)("a mirror into %s", TIMEOUT, (to) => {
   it("does not replace the rows of another source", async () => {

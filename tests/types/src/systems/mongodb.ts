@@ -77,7 +77,9 @@ export const mongodb: System = {
         snapshot: input(table, { consume: "snapshot" }),
         [CHANGE_STREAM]: input(table, { consume: "capture_new", ...checkpoint(dir, `mongodb_${table}`) }),
       }),
-      output: (collection) => ({ mongodb: { url, database: name, collection, format: "raw" } }),
+      output: (collection) => ({
+        mongodb: { url, database: name, collection, format: "raw", default_id: "object_id", typed_values: true },
+      }),
       async [Symbol.asyncDispose]() {
         await database.dropDatabase();
         await client.close();
