@@ -345,8 +345,10 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (hasTokens(collection) && (context.side === "input" || isLookup(config) || config.request_reply))
     report.error("collection", "only an output that writes without request_reply accepts a template");
   if (config.meta_collection) report.warning("meta_collection", "meta_collection has no effect", "remove it");
-  if (context.side === "output") checkOutput(config, formatOf(config, context), report);
-  else {
+  if (context.side === "output") {
+    checkOutput(config, formatOf(config, context), report);
+    checkChangeLog(config, context, report);
+  } else {
     checkInput(config, report);
     checkAggregation(config, report);
   }
@@ -427,6 +429,21 @@ function checkOutput(config: Config, format: Format, report: Diagnostics): void 
   }
   if (config.ttl_seconds != null && format === "raw")
     report.note("ttl_seconds", "a raw document expires only if it has a date in created_at");
+}
+
+/** Warns if change events are inserted under the id of their row, so that only the first one of each row is stored. */
+function checkChangeLog(config: Config, context: CheckContext, report: Diagnostics): void {
+  const { routeInput } = context;
+  if (!routeInput?.changes || routeInput.insertsOnly || config.apply_changes != null) return;
+
+  // The documents of another collection bring their `_id`.
+  const hasRowIds = writesRowsById(config, formatOf(config, context) === "raw" && routeInput.extendedJson === true);
+  if (hasRowIds && changeModeOf(config, context) === "append")
+    report.warning(
+      "apply_changes",
+      "change events are inserted, so updates and deletes of a stored document are skipped as duplicates",
+      "set apply_changes: true to apply them, or false to keep each document's first version",
+    );
 }
 
 function checkDocumentOptions(config: Config, format: Format, report: Diagnostics): void {

@@ -78,7 +78,7 @@ export const changes: Claim[] = [
   ),
   claim(
     "change events into a collection with id_field",
-    withoutTruncate({ id: 0, v: "old" }, { id: 1, v: "a" }),
+    { ...withoutTruncate({ id: 0, v: "old" }, { id: 1, v: "a" }), log: "skipped as duplicates" },
     intoCollection({ id_field: "id" }),
   ),
   same("change events into ClickHouse", ["ends", "0|", "0|old", "1|a", "1|b"], async (lab) => {
