@@ -83,7 +83,8 @@ export class ChangeWriter {
     );
     const lines: Uint8Array[] = [];
     const flush = async () => {
-      if (lines.length > 0) await client.insert(table.name, lines.splice(0), SYNCHRONOUS, signal);
+      if (lines.length > 0)
+        await client.insert(table.name, lines.splice(0), { ...table.settings, ...SYNCHRONOUS }, signal);
     };
     const put = (key: string, version: bigint, fields: JsonObject | undefined) => {
       const line = new Map(fields ?? parseRowObject(key));

@@ -18,8 +18,6 @@ export type Settings = Readonly<Record<string, string>>;
 const DEFAULT_SETTINGS: Settings = {
   date_time_input_format: "best_effort",
   date_time_overflow_behavior: "throw",
-  input_format_skip_unknown_fields: "0",
-  input_format_null_as_default: "0",
   input_format_allow_errors_num: "0",
   input_format_allow_errors_ratio: "0",
   precise_float_parsing: "1",

@@ -59,6 +59,14 @@ const options = z.strictObject({
     description:
       "For the input's arrays that can be NULL, which an `Array` cannot. `json` creates a column of JSON text. `array` creates an `Array` and stores NULL as `[]`, with a warning.",
   }),
+  value_format: z
+    .enum(["standard", "mq_bridge"])
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "`standard`: reject a row that the table cannot store unchanged. `mq_bridge`: the server skips unknown fields, stores the default for null, and truncates excess digits, unless `auto_create_table` may alter the table instead. Default: `standard` in the short form and for applied change events; otherwise `mq_bridge`.",
+    }),
   apply_changes: z
     .boolean()
     .nullish()
@@ -73,7 +81,7 @@ const options = z.strictObject({
     .meta({
       ...OUTPUT,
       description:
-        "`replace`: the rows of a drain replace those of the table in one step. Its definition stays, except that inferred columns can widen. A failed or interrupted load leaves it unchanged.",
+        "`replace`: the rows of a drain replace those of the table in one step. Its definition stays, except that a table that mqb created can get new and wider columns. A failed or interrupted load leaves it unchanged.",
     }),
   async_insert: field(z.boolean(), false, { ...OUTPUT, description: "Let the server combine small inserts." }),
   wait_for_async_insert: field(z.boolean(), true, {

@@ -43,8 +43,10 @@ export const copy: CopyDefinition = {
       config: {
         ...(table && { table }),
         ...(isSnapshot && { apply_changes: false }),
+        value_format: "standard",
         ...written,
       },
     };
   },
+  deadLetter: (written) => ({ config: { value_format: "standard", ...written } }),
 };

@@ -32,7 +32,7 @@ function deadLetterStore(config: Config, suffix: string): RetainedLog | string {
   const input = { url, username, password, database, tls, proxy, compression, table: table + suffix.replace(".", "_") };
   return {
     input,
-    output: { ...input, auto_create_table: true },
+    output: { ...input, auto_create_table: true, value_format: "standard" },
     isMissing: (error) => findMqbError(error, ({ cause }) => classify(cause, table) === "NOT_FOUND") !== undefined,
     payloadOnly: true,
   };
@@ -95,7 +95,7 @@ const plugin: Plugin = definePlugin({
           await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);
         else if (config.lookup_query != null || hasTokens(config.table!) || config.auto_create_table) return [];
         else {
-          const table = await loadTable(client, config.table!, signal);
+          const table = await loadTable(client, config.table!, false, signal);
           const missing = Object.keys(config.columns ?? {}).find((name) => !table.columns.has(name));
           if (missing) throw errors.NOT_FOUND({ target: `the column "${missing}" of ${target}` });
         }

@@ -87,7 +87,7 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
 async function openWriter(context: ConnectorContext<Config, Client>, exists = false): Promise<RowWriter> {
   const writer = new RowWriter(context);
   const { constant } = writer.destination;
-  if (constant !== undefined && exists) writer.schema?.assumeExists(constant);
+  if (constant !== undefined && exists) await writer.schema?.readOwnership(constant, context.signal);
   if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
   if (constant !== undefined && !context.config.load_mode) {
     declareEmptiness(context, context.target, () => lacksRows(context, constant));
@@ -136,6 +136,7 @@ class RowWriter implements Writer<Row> {
   readonly schema: TableSchema | undefined;
   /** The columns for which a NULL array has been reported. */
   private readonly filledArrays = new Set<string>();
+  private hasReportedSkip = false;
   hasRows = false;
 
   constructor(context: ConnectorContext<Config, Client>) {
@@ -209,6 +210,7 @@ class RowWriter implements Writer<Row> {
     }
     const prepared = await this.prepare(records, signal);
     const { table, rows } = prepared;
+    if (table.isLenient && table.skipsUnknownFields) this.warnOfSkippedField(table, rows);
     let { problems } = prepared;
     if (this.context.stopsAtFailure) stopAtFirst(problems, target);
     try {
@@ -216,7 +218,11 @@ class RowWriter implements Writer<Row> {
       else {
         const valid = rows.filter((_, i) => !problems[i]).map((row) => row.bytes ?? this.encode(row, table));
         // A batch of a partitioned source can span more partitions than an insert may by default.
-        const settings = { ...this.settings, ...(layoutOf(source) && { max_partitions_per_insert_block: "0" }) };
+        const settings = {
+          ...table.settings,
+          ...this.settings,
+          ...(layoutOf(source) && { max_partitions_per_insert_block: "0" }),
+        };
         if (valid.length > 0) await client.insert(name, valid, settings, signal);
       }
     } catch (error) {
@@ -234,8 +240,11 @@ class RowWriter implements Writer<Row> {
   }
 
   async reload(name: string, signal: AbortSignal): Promise<Table> {
-    const { client, clock, target } = this.context;
-    const table = await loadTable(client, name, signal);
+    const { client, clock, config, target } = this.context;
+    const format = config.value_format ?? (this.mode === "apply" ? "standard" : "mq_bridge");
+    // A table that the route may alter gets new and wider columns instead.
+    const isLenient = format === "mq_bridge" && !this.schema?.owns(name);
+    const table = await loadTable(client, name, isLenient, signal);
     const missing = this.mapping?.find(([column]) => !table.columns.has(column));
     if (missing) throw errors.NOT_FOUND({ target: `the column "${missing[0]}" of ${target}` });
     if (this.tables.size >= MAX_CACHED_TABLES) this.tables.clear();
@@ -281,6 +290,18 @@ class RowWriter implements Writer<Row> {
       return validateRow(table, rows[i]!.fields, target);
     });
     return { table, rows, problems };
+  }
+
+  private warnOfSkippedField({ columns }: Table, rows: readonly Row[]): void {
+    for (const { fields } of this.hasReportedSkip ? [] : rows)
+      for (const name of fields.keys()) {
+        if (columns.has(name)) continue;
+        this.hasReportedSkip = true;
+        this.context.log.warn(
+          `${this.context.target} has no column for ${JSON.stringify(name.slice(0, 100))}: such fields are omitted; add the column, or set value_format: standard to reject their rows`,
+        );
+        return;
+      }
   }
 
   private withEmptyArrays(row: Row, arrays: readonly Column[]): Row {

@@ -23,10 +23,10 @@ import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } f
 import type { Column, Table } from "./table.ts";
 import { describedColumn } from "./write-values.ts";
 
-/** Whether the route may alter each table that is known to exist. It survives reconnects. */
+/** For each table that is known to exist, whether it has `OWNER_MARK`. It survives reconnects. */
 const OWNED_TABLES = sessionKey<Map<string, boolean>>("owned tables");
-/** The comment of a table that was created for change events. Such a table outlives the route. */
-const CHANGES_MARK = "mqb:changes";
+/** The comment of a table that mqb created, and may therefore alter. */
+const OWNER_MARK = "created_by_mqb";
 const MAX_TABLES = 10_000;
 /** Payloads control the field names. */
 const MAX_COLUMNS = 1000;
@@ -41,8 +41,7 @@ export interface Sample {
 /**
  * Implements `auto_create_table`: creates a table from the input's description and the values of the fields that it lacks, and
  * adds and widens columns. A table is checked once per route, so one that is dropped later is an environment fault. Inferred
- * columns are widened in any table. Otherwise only owned tables are altered: those that this route created, and those that any
- * route created for change events.
+ * columns are widened in any table. Otherwise only the tables that mqb created are altered.
  */
 export class TableSchema {
   private readonly context: ConnectorContext<Config, Client>;
@@ -57,8 +56,15 @@ export class TableSchema {
     this.owned = context.session.ensure(OWNED_TABLES, () => new Map());
   }
 
-  assumeExists(name: string): void {
-    this.owned.set(name, false);
+  /** Reads the comment of a table that exists. `ensure` then never creates it. */
+  async readOwnership(name: string, signal: AbortSignal): Promise<void> {
+    const { comment } = await loadEngine(this.context.client, name, [], signal);
+    if (this.owned.size >= MAX_TABLES) this.owned.clear();
+    this.owned.set(name, comment === OWNER_MARK);
+  }
+
+  owns(name: string): boolean {
+    return this.owned.get(name) === true;
   }
 
   /** Call it before `ensure` if all messages go to one table, so that its types do not depend on the batch size. */
@@ -76,19 +82,17 @@ export class TableSchema {
     const { client, config, log } = this.context;
     if (this.owned.has(name)) return true;
     const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
-    let isOwned = true;
-    if (found?.result)
-      isOwned = this.appliesChanges && (await loadEngine(client, name, [], signal)).comment === CHANGES_MARK;
-    else {
+    if (!found?.result) {
       const samples = this.prefix.length > 0 ? this.prefix : rows;
       const definition = this.definition(source, samples.map(named));
       if (definition === undefined) return false;
-      await client.rows(`CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition}`, { signal });
+      const statement = `CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition} COMMENT ${quoteString(OWNER_MARK)}`;
+      await client.rows(statement, { signal });
       creationLog(log).info(`created ${targetOf({ ...config, table: name })} ${definition}`);
       this.warnOfShortNames(source, samples, (column) => definition.includes(quoteName(column)));
     }
     this.prefix = [];
-    if (this.owned.size < MAX_TABLES) this.owned.set(name, isOwned);
+    await this.readOwnership(name, signal);
     return true;
   }
 
@@ -99,7 +103,7 @@ export class TableSchema {
   async evolve(table: Table, source: TableDescription | undefined, samples: readonly Sample[], signal: AbortSignal) {
     const { log, target } = this.context;
     const rows = samples.map(named);
-    const isOwned = this.owned.get(table.name) === true;
+    const isOwned = this.owns(table.name);
 
     const added = isOwned && !table.skipsUnknownFields ? newFields(source, rows, table.columns.keys()) : [];
     for (const name of added) {
@@ -192,7 +196,7 @@ export class TableSchema {
     const plainEngine = routeInput?.rereadsRows && key.length > 0 ? "ReplacingMergeTree" : "MergeTree";
     if (!isVersioned) return `(${columns.join(", ")}) ENGINE = ${plainEngine} ${this.sourceKeys(source) ?? order}`;
     const [version, deleted] = ["_version", "_deleted"].map((name) => (names.includes(name) ? `_mqb${name}` : name));
-    const engine = `ReplacingMergeTree(${version}, ${deleted}) ${order} COMMENT ${quoteString(CHANGES_MARK)}`;
+    const engine = `ReplacingMergeTree(${version}, ${deleted}) ${order}`;
     return `(${columns.join(", ")}, ${version} UInt128, ${deleted} UInt8) ENGINE = ${engine}`;
   }
 

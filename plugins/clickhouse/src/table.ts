@@ -2,13 +2,16 @@ import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import { errors, type MqbError } from "@mqb/sdk";
 import { conventionHint, unixTimeHint } from "@mqb/sdk/tables";
 import { describeTable } from "./catalog.ts";
-import type { Client } from "./client.ts";
+import type { Client, Settings } from "./client.ts";
 import type { DescribedColumn } from "./column-types.ts";
 import { parseType } from "./types.ts";
 import { compileValidator, type Validator } from "./validate.ts";
 
 const ARRAY_HINT =
   "change the column's type; a table that is created with nullable_arrays=json stores such arrays as text";
+
+/** The server enables both by default. */
+const STRICT_SETTINGS: Settings = { input_format_skip_unknown_fields: "0", input_format_null_as_default: "0" };
 
 export interface Column extends DescribedColumn {
   readonly nullable: boolean;
@@ -19,17 +22,23 @@ export interface Table {
   readonly name: string;
   /** The columns that an insert can set. */
   readonly columns: ReadonlyMap<string, Column>;
-  /** Whether the user has allowed fields without a column. */
+  /** Whether fields without a column are allowed. */
   readonly skipsUnknownFields: boolean;
+  /** See `ValidatorOptions.isLenient`. */
+  readonly isLenient: boolean;
+  /** The settings of an insert. */
+  readonly settings: Settings;
   /** The time zone of the columns that declare none. */
   readonly timezone: string;
 }
 
-export async function loadTable(client: Client, name: string, signal: AbortSignal): Promise<Table> {
-  const isEnabled = (setting: string) => /^(?:1|true)$/i.test(client.settings[setting] ?? "");
+export async function loadTable(client: Client, name: string, isLenient: boolean, signal: AbortSignal): Promise<Table> {
+  const settings = { ...(isLenient ? {} : STRICT_SETTINGS), ...client.settings };
+  const isEnabled = (setting: string) => /^(?:1|true)$/i.test(settings[setting] ?? "1");
   const { timezone } = client.server;
   const options = {
     timezone,
+    isLenient,
     nullAsDefault: isEnabled("input_format_null_as_default"),
     wideDates: client.server.wideDates === 1,
   };
@@ -43,7 +52,14 @@ export async function loadTable(client: Client, name: string, signal: AbortSigna
         validate: compileValidator(type, options),
       });
   }
-  return { name, columns, timezone, skipsUnknownFields: isEnabled("input_format_skip_unknown_fields") };
+  return {
+    name,
+    columns,
+    timezone,
+    isLenient,
+    settings,
+    skipsUnknownFields: isEnabled("input_format_skip_unknown_fields"),
+  };
 }
 
 /** Returns a field of the row that would be lost because the table has no column for it. */

@@ -7,6 +7,8 @@ import { localZone, type ParsedType, parseType, tupleElements } from "./types.ts
 export type Validator = (value: JsonValue) => string | undefined;
 
 export interface ValidatorOptions {
+  /** `value_format: mq_bridge`: the server may drop excess digits and the unknown elements of a tuple. */
+  readonly isLenient?: boolean;
   readonly nullAsDefault: boolean;
   readonly wideDates: boolean;
   /** The server's time zone. */
@@ -33,13 +35,14 @@ export function compileValidator(text: string, options: ValidatorOptions): Valid
 
 function compileNotNull(type: ParsedType, options: ValidatorOptions): Validator {
   const { name, args } = type;
+  const { isLenient = false } = options;
   const [, unsigned, bits] = /^(U?)Int(\d+)$/.exec(name) ?? [];
   if (bits) return unsigned ? integer(0n, 2n ** BigInt(bits) - 1n) : signedInteger(bits);
   const round = ROUNDINGS.get(name);
-  if (round) return float(round);
+  if (round) return float(round, isLenient);
   switch (name) {
     case "Decimal":
-      return decimal(Number(args[0]), Number(args[1]));
+      return decimal(Number(args[0]), Number(args[1]), isLenient);
     case "Enum8":
     case "Enum16": {
       const validate = signedInteger(name.slice(4));
@@ -54,12 +57,15 @@ function compileNotNull(type: ParsedType, options: ValidatorOptions): Validator 
       return temporal(dateValidator(["1970-01-01", "2149-06-06"]), integer(0n, 65_535n));
     case "Date32":
       return temporal(dateValidator(options.wideDates ? ["0000-01-01", "9999-12-31"] : ["1900-01-01", "2299-12-31"]));
-    case "DateTime":
-      return temporal(timestampValidator(DATE_TIME, 0, localZone(type, options.timezone)), integer(0n, 2n ** 32n - 1n));
+    case "DateTime": {
+      const validate = timestampValidator(DATE_TIME, 0, localZone(type, options.timezone));
+      return ignoringFraction(temporal(validate, integer(0n, 2n ** 32n - 1n)), 0, isLenient);
+    }
     case "DateTime64": {
       const precision = Number(args[0]);
       // Servers disagree on whether a number means seconds or ticks, so only strings are accepted.
-      return temporal(timestampValidator(rangeOf(precision, options), precision, localZone(type, options.timezone)));
+      const validate = timestampValidator(rangeOf(precision, options), precision, localZone(type, options.timezone));
+      return ignoringFraction(temporal(validate), precision, isLenient);
     }
     case "Time":
     case "Time64":
@@ -117,7 +123,7 @@ function signedInteger(bits: string): Validator {
 
 const NUMBER = /^[+-]?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
 
-function float(round: Rounding): Validator {
+function float(round: Rounding, isLenient: boolean): Validator {
   return (value) => {
     const text = scalarText(value);
     const match = NUMBER.exec(text);
@@ -125,6 +131,8 @@ function float(round: Rounding): Validator {
     const stored = round(Number(text));
     const underflows = stored === 0 && /[1-9]/.test(`${match[1]}${match[2] ?? ""}`);
     if (!Number.isFinite(stored) || underflows) return "the number is out of range";
+    if (isLenient) return undefined;
+
     // Fractions are approximate by nature, but an integer such as an id must keep its digits.
     const mustBeExact =
       Number.isInteger(stored) && (round(stored + 1) === stored || round(stored - 1) === stored || !text.includes("."));
@@ -142,7 +150,7 @@ export function isRounded(text: string, round: (number: number) => number): bool
   return !spellings.some((spelling) => spelling.replace(/e.*|\D/g, "") === digits);
 }
 
-function decimal(precision: number, scale: number): Validator {
+function decimal(precision: number, scale: number, isLenient: boolean): Validator {
   const problem = `expected a number with at most ${precision - scale} digits before the point and ${scale} after it`;
   return (value) => {
     const match = NUMBER.exec(scalarText(value));
@@ -151,7 +159,7 @@ function decimal(precision: number, scale: number): Validator {
     const digits = whole + fraction;
     const point = whole.length + Number(exponent);
     const first = digits.search(/[1-9]/);
-    const truncated = /[1-9]/.test(digits.slice(Math.max(0, point + scale)));
+    const truncated = !isLenient && /[1-9]/.test(digits.slice(Math.max(0, point + scale)));
     return truncated || (first >= 0 && point - first > precision - scale) ? problem : undefined;
   };
 }
@@ -177,6 +185,17 @@ function temporal(validateText: (text: string) => string | undefined, validateNu
       : validateText(typeof value === "string" ? value : "");
 }
 
+/** If the server may truncate a time to `precision` fractional digits, validates what remains. */
+function ignoringFraction(validate: Validator, precision: number, isLenient: boolean): Validator {
+  if (!isLenient) return validate;
+
+  const excess = new RegExp(precision === 0 ? String.raw`\.\d+` : String.raw`(?<=\.\d{${precision}})\d+`);
+  return (value) => {
+    if (value instanceof JsonNumber) return validate(new JsonNumber(value.text.replace(/\.\d+$/, "")));
+    return validate(typeof value === "string" ? value.replace(excess, "") : value);
+  };
+}
+
 function array(validate: Validator): Validator {
   return (value) => (isJsonArray(value) ? firstProblem(value, validate) : "expected an array");
 }
@@ -192,7 +211,8 @@ function tuple(type: ParsedType, options: ValidatorOptions): Validator {
     if (!isJsonObject(value)) return `expected an object or an array of ${elements.length} elements`;
     return firstProblem(value, ([key, item]) => {
       const element = elements.find(({ name }) => name === key);
-      return element ? element.validate(item) : `the tuple has no element ${JSON.stringify(key.slice(0, 100))}`;
+      if (element) return element.validate(item);
+      return options.isLenient ? undefined : `the tuple has no element ${JSON.stringify(key.slice(0, 100))}`;
     });
   };
 }

@@ -57,7 +57,7 @@ export function rowConverter(
     const inference = rule && inferenceOf(column, described, rule);
     const convert = inference
       ? inferredConverter(inference)
-      : columnConverter(column, described, untyped && !described, table.timezone);
+      : columnConverter(column, described, untyped && !described, table);
     if (!convert) return [];
     const convertValue: Converter = (value) => {
       try {
@@ -101,7 +101,7 @@ function columnConverter(
   column: Column,
   described: ColumnDescription | undefined,
   untyped: boolean,
-  timezone: string,
+  table: Table,
 ): Converter | undefined {
   const type = parseType(column.type);
   const isSerialized = described?.type.kind === "json" && described.type.serialized === true;
@@ -111,7 +111,7 @@ function columnConverter(
     return holdsBytes(type) && !isSerialized ? (value) => writeJson(value).toString() : undefined;
   const isHex = described ? described.type.kind === "json" && hasBinaryLeaves(described) : hasMark(column, "binary");
   const leaves = compileLeaves(column.type, (leaf) =>
-    isHex && holdsBytes(leaf) ? bytesConverter({ kind: "binary" }, leaf) : leafConverter(described, leaf, timezone),
+    isHex && holdsBytes(leaf) ? bytesConverter({ kind: "binary" }, leaf) : leafConverter(described, leaf, table),
   );
   const convert: Converter = leaves ?? ((value) => value);
   if (isStructured(type) && (untyped || isSerialized))
@@ -128,7 +128,7 @@ function columnConverter(
 function leafConverter(
   described: ColumnDescription | undefined,
   leaf: ParsedType,
-  timezone: string,
+  { timezone, isLenient }: Table,
 ): Converter | undefined {
   const source = described && leafType(described.type);
   switch (source?.kind) {
@@ -143,7 +143,7 @@ function leafConverter(
     case "integer":
     case "decimal":
     case "float":
-      return floatConverter(source, leaf);
+      return isLenient ? undefined : floatConverter(source, leaf);
     case "string":
     case undefined:
       if (source && leaf.name === "FixedString") return (value) => fixedString(value, Number(leaf.args[0]));

@@ -132,7 +132,7 @@ it("creates a table from CSV", async () => {
   ]);
 });
 
-it("creates a table from JSON Lines, and adds no columns in a later run", async () => {
+it("creates a table from JSON Lines, and adds columns in a later run too", async () => {
   const table = dropAfterTest();
   const lines = [
     '{"id":1,"v":1.10,"doc":{"a":[1]}}',
@@ -142,14 +142,24 @@ it("creates a table from JSON Lines, and adds no columns in a later run", async 
     '{"id":5,"other":1,"a\\u0000":1}',
   ];
   expect(await load(table, "raw", lines)).toMatchObject({ delivered: 4, dropped: 1 });
-  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ delivered: 1, dropped: 1 });
+  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ delivered: 2, dropped: 0 });
   expect(await sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual([
-    '1\t1.10\t{"a":[1]}\t\\N',
-    '2\t\\N\t"1"\t\\N',
-    "3\t\\N\t\\N\ttrue",
-    "4\t1.1.0\t\\N\t\\N",
-    "6.5\t\\N\t\\N\t\\N",
+    '1\t1.10\t{"a":[1]}\t\\N\t\\N',
+    '2\t\\N\t"1"\t\\N\t\\N',
+    "3\t\\N\t\\N\ttrue\t\\N",
+    "4\t1.1.0\t\\N\t\\N\t\\N",
+    "6\t\\N\t\\N\t\\N\t1",
+    "6.5\t\\N\t\\N\t\\N\t\\N",
   ]);
+});
+
+it.each([
+  ["standard", { dropped: 1 }, []],
+  ["mq_bridge", { delivered: 1, warnings: [expect.stringContaining('no column for "late"')] }, ["1"]],
+])("adds no columns to the user's table with value_format: %s", async (value_format, result, rows) => {
+  const table = await createTable("id UInt8");
+  expect(await load(table, "raw", ['{"id":1,"late":1}'], { output: { value_format } })).toMatchObject(result);
+  expect(await sql(`SELECT * FROM ${table}`)).toEqual(rows);
 });
 
 it.each([
@@ -216,7 +226,10 @@ it("shortens long headers with one warning, and finds their columns again", asyn
 it("reads CSV cells by the types of an existing table", async () => {
   const table = await createTable("id UInt8, n Nullable(Int32), tags Array(String), flag UInt8");
   const lines = ["id,n,tags,flag", '1,,"[""a""]",true', "2,007,[],0", ",1,[],0"];
-  expect(await load(table, "csv", lines)).toMatchObject({ delivered: 1, dropped: 2 });
+  expect(await load(table, "csv", lines, { output: { value_format: "standard" } })).toMatchObject({
+    delivered: 1,
+    dropped: 2,
+  });
   expect(await sql(`SELECT * FROM ${table}`)).toEqual(["1\t\\N\t['a']\t1"]);
 });
 

@@ -60,5 +60,6 @@ it("keeps ordinary keys and types", async () => {
     "MergeTree PARTITION BY toStartOfInterval(ts, INTERVAL 1 DAY, 'UTC') ORDER BY tuple(id, toYYYYMM(ts), -id, id * -2, `a\\`) b`)",
   );
   const { outcome, table } = await copy(source);
-  expect([outcome, await definitionOf(table)]).toEqual(["completed", await definitionOf(source)]);
+  const [original] = await definitionOf(source);
+  expect([outcome, await definitionOf(table)]).toEqual(["completed", [`${original} COMMENT 'created_by_mqb'`]]);
 });

@@ -54,7 +54,8 @@ export function testBridge() {
 
 /** Opens an output. The returned function yields "ok", the reply's payload or "KIND: error" for each message. */
 export async function openOutput(config: object) {
-  const publisher = await testBridge().bridge.openPublisher({ clickhouse: { url: URL_MAIN, ...config } });
+  const clickhouse = { url: URL_MAIN, value_format: "standard", ...config };
+  const publisher = await testBridge().bridge.openPublisher({ clickhouse });
   onTestFinished(() => publisher.close());
   return async (...messages: (string | Message)[]): Promise<string[]> => {
     const batch = batchOf(messages.map((one) => (typeof one === "string" ? new Message(one) : one)));

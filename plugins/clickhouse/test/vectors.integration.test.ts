@@ -25,13 +25,9 @@ it.each(readdirSync(ROOT))("%s", async (name) => {
     .replace(/(?:out|dlq)\.jsonl/g, (file) => dir.file(file));
   expect(await testBridge().drain((parse(config) as { r: object }).r)).toMatchObject({ outcome: "completed" });
 
-  let [table, out] = [lines(recorded("expected.dump.ch.txt")), lines(recorded("expected.out.jsonl"))];
+  const table = lines(recorded("expected.dump.ch.txt"));
+  let out = lines(recorded("expected.out.jsonl"));
   const dlq = payloads(recorded("expected.dlq.jsonl"));
-  // mq-bridge stores a row of defaults for an unknown field.
-  if (name.startsWith("743")) {
-    table = table.slice(1);
-    dlq.push('{"zzz":1}');
-  }
   // mq-bridge rounds Int128, reads NaN and infinity as null, and replaces bytes that are not UTF-8.
   if (name.startsWith("745"))
     out = [
