@@ -3,7 +3,7 @@ import { invalidConfig, requireFilePerTable } from "@mqb/sql/unstable";
 import { type CaptureConfig, consumeOf } from "./config.ts";
 
 /**
- * Describes a copy from a CDC endpoint. It needs no defaults.
+ * Describes a copy from a CDC endpoint.
  * @param effect What a change stream leaves in the source. See `CopySource.effect`.
  */
 export function captureCopy(config: RawConfig, request: CopyRequest, effect: string | false): CopySource {

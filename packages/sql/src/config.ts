@@ -93,7 +93,7 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "With `columns: auto`: whether a string for a JSON column is JSON text (`parse`, as MySQL and SQLite inputs emit it) or a JSON string (`keep`, as PostgreSQL inputs do). Detected for CDC inputs; otherwise the target's own convention applies.",
+          "With `columns: auto`: whether a string for a JSON column is JSON text (`parse`, as MySQL and SQLite inputs emit it) or a JSON string (`keep`, as PostgreSQL inputs do). Detected for inputs that describe their types. Otherwise it is JSON text, except for PostgreSQL with `value_format: standard`.",
       }),
     invalid_dates: z
       .enum(["reject", "set_null", "clamp"])

@@ -38,12 +38,14 @@ export interface Dialect extends NameRules {
   readonly defaultPort?: number | undefined;
   /** The endpoint that reads several tables from one snapshot. It takes the place of the option `tables`. */
   readonly snapshotEndpoint?: string;
+  /** `snapshotEndpoint` has the option `value_format`. Otherwise its values always have the standard forms. */
+  readonly formatsSnapshots?: boolean;
 
   /** Supports `bulk_copy` and `SqlDatabase.copyLines`. */
   readonly hasCopy?: boolean;
   /** Supports `select_query`. */
   readonly hasCustomClaims?: boolean;
-  /** Supports `timestamps` and `value_format`. */
+  /** Its readers support `timestamps` and `value_format`. */
   readonly formatsValues?: boolean;
   /** `SqlConnection.actAsReplica` also suspends triggers. */
   readonly suspendsTriggers?: boolean;
@@ -367,7 +369,16 @@ export type Coercion =
       /** The decimal separator of PostgreSQL's `money`, which depends on the database's locale. */
       readonly moneyPoint?: string;
     }
-  | { readonly type: "time"; readonly scale: number; readonly dropsZone: boolean; readonly dropsDate: boolean }
+  /** PostgreSQL rounds a number for an integer column, but rejects the same fraction as text, which is what its driver sends. */
+  | { readonly type: "integer" }
+  | {
+      readonly type: "time";
+      readonly scale: number;
+      readonly dropsZone: boolean;
+      readonly dropsDate: boolean;
+      /** With `dropsZone`: the server accepts a time with an offset, and stores the local time. */
+      readonly ignoresOffset?: boolean;
+    }
   | { readonly type: "date" }
   | { readonly type: "interval"; readonly scale: number }
   /** PostgreSQL's "char" keeps only the first byte. */

@@ -39,12 +39,13 @@ export function traits(written: RawConfig, side: Side): EndpointTraits {
 
 /** The defaults of `mqb copy`. A target also has those of every URI, which are in `outputDefaults`. */
 export const copy: CopyDefinition = {
-  source(written, request) {
+  source(options, request) {
+    const written = withStandardReads(options, request);
     if (written["publication"] != null) return changes(written);
-    if (written["table"] == null && written["query"] == null) return severalTables(written, request);
+    if (written["table"] == null && written["query"] == null) return severalTables(options, request);
     if (written["outbox_order"] != null) return outbox(written, request);
     const isQueue = written["delete_after_read"] === true || written["select_query"] != null;
-    if (isQueue && written["cursor_column"] == null) return queue(written, request);
+    if (isQueue && written["cursor_column"] == null) return queue(options, request);
     const config = { ...written, ...(request.last !== undefined && { last: request.last }) };
     return written["cursor_column"] == null ? scan(config, request) : cursor(config, request);
   },
@@ -53,13 +54,33 @@ export const copy: CopyDefinition = {
     const isNamed = ["table", "insert_query", "lookup_query", "apply_changes"].some((name) => written[name] != null);
     const table = isNamed || isSameDatabase(written, peer) || peer.manyTables ? undefined : peer.name;
     const named = table === undefined ? written : withTable(written, table);
-    const config = { ...columnDefaults(named, request), ...named };
+    const config = withStandardValues({ ...columnDefaults(named, request), ...named }, request);
     const dialect = dialectFor(written["url"], request.service);
     const passesSequences = dialect.reconcileSequences !== undefined && written["lookup_query"] == null;
     // A remote sender could exhaust a sequence with one large key.
     return { config: isSourceStored && passesSequences ? { advance_sequences: true, ...config } : config };
   },
+  deadLetter: (written, request) => ({ config: withStandardValues(written, request) }),
+  lookup: (written, request) => ({ config: withStandardValues(written, request) }),
 };
+
+/** Adds `value_format` to an endpoint that reads rows, if its database has more than one form of a value. */
+function withStandardReads(written: RawConfig, { service }: CopyRequest): RawConfig {
+  return dialectFor(written["url"], service).formatsValues ? withStandardFormat(written) : written;
+}
+
+/** Adds `value_format` to an output, unless it stores whole payloads. */
+function withStandardValues(written: RawConfig, request: CopyRequest): RawConfig {
+  if (written["lookup_query"] != null) return withStandardReads(written, request);
+
+  const storesPayloads = written["table"] != null && (written["columns"] ?? written["insert_query"]) == null;
+  return storesPayloads ? written : withStandardFormat(written);
+}
+
+/** The default of `value_format` in the short form. */
+export function withStandardFormat(written: RawConfig): RawConfig {
+  return { ...written, value_format: written["value_format"] ?? "standard" };
+}
 
 /** `schema` qualifies the name that is taken from the source, as it does one that is written. */
 function withTable({ schema, ...written }: RawConfig, table: string): RawConfig {
@@ -79,7 +100,12 @@ function columnDefaults(config: RawConfig, { peer, sameType, overwrite, isSource
 /** A database without a table stands for all its tables, if the target can keep them apart. */
 function severalTables(written: RawConfig, request: CopyRequest): CopySource {
   const { peer, drain } = request;
-  const { name, namespaces, snapshotEndpoint: endpoint } = dialectFor(written["url"], request.service);
+  const {
+    name,
+    namespaces,
+    snapshotEndpoint: endpoint,
+    formatsSnapshots,
+  } = dialectFor(written["url"], request.service);
   const isDatabase = peer.storage === "database" && peer.manyTables === true;
   if (written["tables"] == null && (!peer.manyTables || isSameDatabase(written, peer))) {
     const all = peer.storage === "files" ? `write one file per table, as in ${FILE_PER_TABLE}` : "tables=* for all";
@@ -89,7 +115,8 @@ function severalTables(written: RawConfig, request: CopyRequest): CopySource {
     endpoint === undefined ? `name one table, and ${FOLLOW_REMEDY}` : `write ${name}-cdc://…?tables=*`;
   if (drain === false)
     throw invalidConfig("--follow is not possible: the tables are read once", { hint: cannotFollow });
-  const config = { tables: namespaces === "schemas" ? "*.*" : "*", ...written };
+  const selected = { tables: namespaces === "schemas" ? "*.*" : "*", ...written };
+  const config = formatsSnapshots ? withStandardFormat(selected) : selected;
   requireFilePerTable(config, request);
   return {
     ...(endpoint === undefined ? { config } : { endpoint, config: { ...config, consume: "snapshot" } }),

@@ -15,11 +15,19 @@ import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
 import { replayCapabilities } from "./sink/idempotence.ts";
-import { changeModeOf, followsSourceTables, isLoad, isTemplated, storedPositionsOf } from "./sink/mode.ts";
+import {
+  changeModeOf,
+  followsSourceTables,
+  isLoad,
+  isTemplated,
+  storedPositionsOf,
+  writesColumns,
+} from "./sink/mode.ts";
 import { openBacklog } from "./source/backlog.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
 import { isOutbox, isQueue } from "./statement/select.ts";
 import { outputDefaults } from "./uri.ts";
+import { withValueFormat } from "./value-format.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
 export const sqlx = defineEndpoint<SqlxConfig>({
@@ -41,7 +49,8 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     hints: (config) => ({ ...scalingOf(config), messaging: { destination: config.table } }),
     async open(config, context) {
       const changes = changesOf(config, context.service);
-      return changes ? changes.capture.open(changes.settings, context) : openInput(config, context);
+      if (changes) return changes.capture.open(changes.settings, context);
+      return openInput(withValueFormat(config, context.routeOutput), context);
     },
   },
   output: {
@@ -52,7 +61,11 @@ export const sqlx = defineEndpoint<SqlxConfig>({
       // Each batch is one transaction.
       ...((config.columns === "detect" || followsSourceTables(config)) && { defaultBatchSize: 8192 }),
     }),
-    open: openOutput,
+    open(config, context) {
+      // Outside a route, the sink is the whole output.
+      const routeOutput = context.routeOutput ?? { appliesChanges: changeModeOf(config, context) === "apply" };
+      return openOutput(withValueFormat(config, routeOutput), context);
+    },
   },
   check,
   openBacklog(config, context) {
@@ -102,7 +115,7 @@ function deadLetterStore(config: SqlxConfig, suffix: string): RetainedLog | stri
   const { url, username, password, tls, table } = config;
   if (table == null || isTemplated(config)) return "it does not name one table";
   const name = table.replace(/"?$/, (quote) => suffix.replace(".", "_") + quote);
-  const input = { url, username, password, tls, table: name };
+  const input = { url, username, password, tls, table: name, value_format: "standard" };
   return {
     input: { ...input, peek: true },
     output: { ...input, columns: "auto", auto_create_table: true },
@@ -172,6 +185,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
   return {
     appliesChanges,
     completesUpdates: appliesChanges,
+    ...(context.routeInput?.changes && writesColumns(config) && { writesChangesToColumns: true }),
     confirms: true,
     // A statement can bind metadata.
     payloadOnly: config.insert_query == null,

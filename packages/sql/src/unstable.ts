@@ -7,7 +7,7 @@ export type { Catalog } from "./catalog.ts";
 export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./change-capture.ts";
 export { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 export type * from "./contract.ts";
-export { requireFilePerTable } from "./copy.ts";
+export { requireFilePerTable, withStandardFormat } from "./copy.ts";
 export { CopyBatch, changeMetadata, copyColumnOf, copyLinesOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
 export { driverFor, requiringTable, settingsOf, textRows, toDescription } from "./database.ts";
 export { sqlx } from "./endpoint.ts";
@@ -83,4 +83,10 @@ export {
   TablePatterns,
 } from "./table-pattern.ts";
 export { cdcScheme, sqlScheme } from "./uri.ts";
-export { type ValueOptions, valueOptionSchemas, valueOptionsOf, writeRfc3339 } from "./value-format.ts";
+export {
+  type ValueOptions,
+  valueOptionSchemas,
+  valueOptionsOf,
+  withValueFormat,
+  writeRfc3339,
+} from "./value-format.ts";

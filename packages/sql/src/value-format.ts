@@ -1,3 +1,4 @@
+import type { OutputCapabilities } from "@mqb/sdk";
 import * as z from "zod";
 
 const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, LETTER_T, LETTER_Z] = [32, 34, 46, 48, 57, 58, 84, 90];
@@ -5,7 +6,7 @@ const FRACTION_DIGITS = 6;
 /** The length of `hh:mm:ss`. */
 const CLOCK_LENGTH = 8;
 
-/** The schemas of the options that choose how the readers of a database write values. */
+/** The schemas of the options that choose the form of a database's values. */
 export const valueOptionSchemas = {
   timestamps: z.enum(["text", "rfc3339"]).nullish().meta({
     default: "text",
@@ -13,9 +14,8 @@ export const valueOptionSchemas = {
       "PostgreSQL, MySQL and MariaDB: the format of the timestamps that are read. `text`: as the server prints them. `rfc3339`: `2024-01-02T03:04:05.000000Z`, without the `Z` for a type that has no time zone.",
   }),
   value_format: z.enum(["standard", "mq_bridge"]).nullish().meta({
-    default: "standard",
     description:
-      "`standard`: a value has the same JSON in scans, cursors, lookups and change streams. `mq_bridge`: domains over scalar types are strings; except in change streams, 32-bit floats also have the digits of a double, and PostgreSQL's `char(n)`, `inet` and arrays look like the server's casts to `text` and `jsonb`.",
+      "`standard`: a value has the same JSON in scans, cursors, lookups and change streams, and a target rejects a number or time that its column would round. `mq_bridge`: values are read and written as in mq-bridge. For example, `char(n)` loses its padding, `bytea` in a change stream is Base64, and the database rounds. Default: `standard` in the short form, and in a route that applies change events or writes them to SQL columns; otherwise `mq_bridge`.",
   }),
 };
 
@@ -30,6 +30,18 @@ export interface ValueOptions {
 export interface ValueConfig {
   readonly timestamps?: "text" | "rfc3339" | null | undefined;
   readonly value_format?: "standard" | "mq_bridge" | null | undefined;
+}
+
+/**
+ * Applies the default of `value_format` to an endpoint that is being opened. A route that keeps a copy of a table needs the
+ * standard forms on both sides, or the copy would differ from its source.
+ */
+export function withValueFormat<Config extends ValueConfig>(
+  config: Config,
+  routeOutput: Partial<OutputCapabilities> | undefined,
+): Config {
+  const copiesChanges = routeOutput?.appliesChanges || routeOutput?.writesChangesToColumns;
+  return { ...config, value_format: config.value_format ?? (copiesChanges ? "standard" : "mq_bridge") };
 }
 
 export function valueOptionsOf(config: ValueConfig): Required<ValueOptions> {

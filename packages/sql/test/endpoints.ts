@@ -8,13 +8,15 @@ import { openInput } from "../src/open-input.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** Returns helpers that open the `sqlx` endpoint of a database plugin. */
+/** Returns helpers that open the `sqlx` endpoint of a database plugin, by default with the standard forms of values. */
 export function sqlEndpoints(plugin: Plugin) {
   const registry = createRegistry([plugin]);
 
   /** Sends the payloads as one batch, and returns the error of each failed message by index. */
   async function send(options: Options, payloads: readonly (string | Message)[]): Promise<Map<number, string>> {
-    const publisher = await createBridge({ registry }).openPublisher({ sqlx: options });
+    const publisher = await createBridge({ registry }).openPublisher({
+      sqlx: { value_format: "standard", ...options },
+    });
     try {
       const messages = payloads.map((payload) => (typeof payload === "string" ? new Message(payload) : payload));
       const outcomes = (await publisher.send(batchOf(messages), new AbortController().signal)) ?? [];
@@ -51,7 +53,9 @@ export function sqlEndpoints(plugin: Plugin) {
 
   /** Returns the replies of a lookup to `{"id":1}` up to `{"id":count}`. */
   async function lookUp(options: Options, count: number): Promise<string[]> {
-    const publisher = await createBridge({ registry }).openPublisher({ sqlx: options });
+    const publisher = await createBridge({ registry }).openPublisher({
+      sqlx: { value_format: "standard", ...options },
+    });
     try {
       const requests = batchOf(Array.from({ length: count }, (_, i) => new Message(`{"id":${i + 1}}`)));
       const outcomes = (await publisher.send(requests, new AbortController().signal)) ?? [];

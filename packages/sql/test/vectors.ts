@@ -24,8 +24,3 @@ export function comparable(text: string, name: string): unknown {
   if (!lines.every((line) => line.startsWith('{"message_id"'))) return lines;
   return lines.map((line) => JSON.parse(line) as unknown);
 }
-
-/** Adds `value_format: mq_bridge` to the cursors, lookups and change streams of a recorded configuration. */
-export function withRecordedValues(config: string): string {
-  return config.replace(/(?<=, )(?=cursor_column:|lookup_query:)|(?<=postgres_cdc: \{ )/g, "value_format: mq_bridge, ");
-}

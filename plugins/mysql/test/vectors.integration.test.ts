@@ -12,7 +12,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { comparable, withRecordedValues } from "../../../packages/sql/test/vectors.ts";
+import { comparable } from "../../../packages/sql/test/vectors.ts";
 import plugin from "../src/index.ts";
 import { freshDatabase, freshName } from "./server.ts";
 
@@ -101,7 +101,7 @@ async function run(name: string): Promise<void> {
       .replaceAll("@MY@", databases.mariadb)
       .replaceAll("@PG@", databases.pg)
       .replaceAll("@W@", dir.path);
-    const routes = parse(withRecordedValues(config)) as Readonly<Record<string, unknown>>;
+    const routes = parse(config) as Readonly<Record<string, unknown>>;
     for (const step of vector.before ?? []) await client(step, databases, dir.path);
     for (const [n, { routes: names }] of vector.routes.entries()) {
       if (n === 1) for (const step of vector.between ?? []) await client(step, databases, dir.path);

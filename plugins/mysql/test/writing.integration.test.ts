@@ -14,6 +14,7 @@ afterAll(() => database.drop());
 const output = (table: string, options: Readonly<Record<string, unknown>>) => ({
   url: database.url,
   table,
+  value_format: "standard",
   ...options,
 });
 const columns = (table: string) => output(table, { columns: "auto" });

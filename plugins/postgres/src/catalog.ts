@@ -165,7 +165,7 @@ async function readColumns(
 function coercionOf(declared: string, thousand: string, version: number): Coercion | undefined {
   if (declared.endsWith("[]")) {
     const element = coercionOf(declared.slice(0, -2), thousand, version);
-    return element && element.type !== "json" ? { type: "array", element } : undefined;
+    return element && element.type !== "json" && element.type !== "integer" ? { type: "array", element } : undefined;
   }
   if (declared === "money") {
     const [, point, fraction = ""] = /1(?:\D*0){3}(\D)(0+)$/.exec(thousand.replace(/\D+$/, "")) ?? [];
@@ -181,6 +181,7 @@ function coercionOf(declared: string, thousand: string, version: number): Coerci
       scale: Number(scale ?? 6),
       dropsZone: declared.includes("without"),
       dropsDate: !declared.startsWith("timestamp"),
+      ignoresOffset: true,
     };
   if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
   if (/^character(?: varying)?\(\d+\)$/.test(declared))
@@ -188,6 +189,7 @@ function coercionOf(declared: string, thousand: string, version: number): Coerci
   if (/^interval(?:$|[ (])/.test(declared)) return { type: "interval", scale: Number(scale ?? 6) };
   if (declared === '"char"') return { type: "byte", readsEscapes: version >= 150_000 };
   if (declared === "name") return { type: "string", length: 63, padded: false };
+  if (/^(?:smallint|integer|bigint)$/.test(declared)) return { type: "integer" };
   if (declared === "real") return { type: "float32" };
   if (declared === "double precision") return { type: "float64" };
   return declared === "date" ? { type: "date" } : undefined;

@@ -13,7 +13,7 @@ import standard from "@mqb/standard";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { comparable, withRecordedValues } from "../../../packages/sql/test/vectors.ts";
+import { comparable } from "../../../packages/sql/test/vectors.ts";
 import plugin from "../src/index.ts";
 import { freshDatabase } from "./server.ts";
 
@@ -23,8 +23,7 @@ import { freshDatabase } from "./server.ts";
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "603-pg-out-insert-query-typed-text-column": "numbers keep their digits; an object or array is never NULL",
-  "605-pg-out-insert-query-bigint":
-    "a value takes the column's type; a fraction is rejected, not rounded; NULL is NULL; an object or array is never NULL",
+  "605-pg-out-insert-query-bigint": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
   "606-pg-out-insert-query-float8": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
   "607-pg-out-insert-query-numeric": "numbers keep their digits; NULL is NULL; an object or array is never NULL",
   "609-pg-out-insert-query-jsonb": "a value takes the column's type",
@@ -80,7 +79,7 @@ async function run(name: string): Promise<void> {
     const own = existsSync(dir.file("ours.json")) ? await dir.read("ours.json") : "{}";
     const exitCodes = (JSON.parse(own) as Partial<Vector>).exit_codes ?? vector.exit_codes;
     const config = (await dir.read("config.yaml")).replaceAll("@PG@", database.url).replaceAll("@W@", dir.path);
-    const routes = parse(withRecordedValues(config)) as Readonly<Record<string, unknown>>;
+    const routes = parse(config) as Readonly<Record<string, unknown>>;
     for (const step of vector.before ?? []) {
       const text = (await dir.read(step.file)).replace(
         /\b(database|c) vec\b/g,

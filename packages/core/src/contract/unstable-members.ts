@@ -74,6 +74,8 @@ declare module "../plugin.ts" {
     readonly replyOnly?: boolean;
     /** Guarantees that neither the sink nor its client library references a batch or its bytes after `send` settles. */
     readonly unsafeBufferReuse?: boolean;
+    /** The sink writes the fields of change events to typed columns, so the source must keep the standard forms of its values. */
+    readonly writesChangesToColumns?: boolean;
   }
 
   interface EndpointDefinition<C> {

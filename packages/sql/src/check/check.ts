@@ -7,7 +7,7 @@ import { invalidConfig, notImplemented } from "../errors.ts";
 import { checkInput } from "./input.ts";
 import { inputModeOf, outputModeOf } from "./mode.ts";
 import { checkOutput } from "./output.ts";
-import { Report, valueOptions } from "./report.ts";
+import { Report } from "./report.ts";
 
 /** Validates the rules that the schema cannot express, without connecting. */
 export function check(config: SqlxConfig, context: CheckContext): readonly Diagnostic[] {
@@ -32,9 +32,8 @@ function checkDriverOptions(config: SqlxConfig, driver: SqlDriver, report: Repor
   // Without a pool, it is the lock timeout, which may be 0.
   if (config.acquire_timeout_ms === 0 && !unused.includes("max_connections"))
     report.needs("acquire_timeout_ms", "more than 0, because it includes the time to connect");
-  if (!dialect.formatsValues)
-    for (const option of valueOptions(config))
-      report.unsupported(option, `${dialect.name} returns values as they were stored`);
+  if (config.timestamps === "rfc3339" && !dialect.formatsValues)
+    report.unsupported("timestamps", `${dialect.name} returns values as they were stored`);
 }
 
 /** Reports an option that was written in place of a similar one. Further checks would only report the consequences. */

@@ -8,7 +8,7 @@ import { checkedQuery, checkSelect, codeOf } from "../statement/select.ts";
 import { parseTableName } from "../table-name.ts";
 import { TablePatterns } from "../table-pattern.ts";
 import type { InputMode } from "./mode.ts";
-import { type Report, valueOptions } from "./report.ts";
+import type { Report } from "./report.ts";
 
 const CURSOR_OPTIONS = [
   "cursor_id",
@@ -68,8 +68,8 @@ export function checkInput(mode: InputMode, config: SqlxConfig, driver: SqlDrive
       break;
     case "queue":
       checkSelection(config, driver, report);
-      for (const option of valueOptions(config))
-        report.needs(option, "cursor_column: a queue emits its payloads unchanged");
+      if (config.timestamps === "rfc3339")
+        report.needs("timestamps", "cursor_column: a queue emits its payloads unchanged");
       rejectCursorOptions(report);
       break;
     case "scan":

@@ -11,7 +11,7 @@ import { checkLookup } from "../statement/lookup.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 import type { OutputMode } from "./mode.ts";
-import { type Report, valueOptions } from "./report.ts";
+import type { Report } from "./report.ts";
 
 const COLUMN_OPTIONS = ["key", "on_conflict", "add_columns", "extra_column", "json_strings", "apply_changes"] as const;
 const WRITE_OPTIONS = [
@@ -53,8 +53,8 @@ export function checkOutput(
   if (mode.isLoad) checkLoad(mode, config, report, context);
 
   if (driver) checkFeatures(mode, config, driver.dialect, report);
-  if (mode.type !== "lookup")
-    for (const option of valueOptions(config)) report.unused(option, "an output that has no lookup_query");
+  if (mode.type !== "lookup" && config.timestamps === "rfc3339")
+    report.unused("timestamps", "an output that has no lookup_query");
 }
 
 function checkFeatures(mode: OutputMode, config: SqlxConfig, dialect: Dialect, report: Report): void {

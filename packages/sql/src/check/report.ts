@@ -1,15 +1,8 @@
 import { type Diagnostic, diagnosticOf, isMqbError, type MqbError } from "@mqb/sdk";
 import type { SqlxConfig } from "../config.ts";
 import { invalidConfig } from "../errors.ts";
-import { valueOptionsOf } from "../value-format.ts";
 
 export type Option = keyof SqlxConfig;
-
-/** Returns the options that ask for other than the standard JSON forms. */
-export function valueOptions(config: SqlxConfig): Option[] {
-  const { rfc3339, mqBridge } = valueOptionsOf(config);
-  return [...(rfc3339 ? (["timestamps"] as const) : []), ...(mqBridge ? (["value_format"] as const) : [])];
-}
 
 /** Collects the diagnostics of one endpoint. */
 export class Report {

@@ -22,6 +22,8 @@ export interface FieldTypes {
   /** Every value is a string, as in CSV. */
   readonly untyped: boolean;
   readonly stringRule: StringRule;
+  /** See `ValueContext.isLenient`. It overrides the following two. */
+  readonly isLenient?: boolean;
   /** Reject a time with more fractional digits than its column has, instead of warning about it. */
   readonly rejectsRounding: boolean;
   /** Also reject a floating-point number or an interval that its column would round. `isStrict` does for described fields. */
@@ -58,7 +60,8 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const checkString =
     types.isStrict && (!described || (described.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
   const checkCell = untyped && types.isStrict && !described ? cellCheck(field, column) : undefined;
-  const checksDigits = types.isStrict && described?.type.kind === "decimal" && column.coercion?.type === "float64";
+  const checksDigits =
+    types.isStrict && !types.isLenient && described?.type.kind === "decimal" && column.coercion?.type === "float64";
   // A column that converts nothing, as in SQLite, can hold a Unix time.
   const rejectsNumbers = types.isStrict && target?.kind === "timestamp" && column.coercion?.type === "time";
   if (!isEmptyNull && !cast && !readsBoolean && !checkString && !checksDigits && !rejectsNumbers) return undefined;

@@ -233,10 +233,9 @@ async function loadTemplate(sink: Sink, query: string, signal: AbortSignal): Pro
   const columns = inserted?.columns.map((name) => map.find(name));
   const key =
     context.tables.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
-  const rows = templateRows(
-    insert,
-    new TokenValues(statement, insert, warnings, columns, key, conversionsOf(config, dialect)),
-  );
+  const isLenient = config.value_format === "mq_bridge";
+  const values = new TokenValues(statement, insert, warnings, columns, key, conversionsOf(config, dialect), isLenient);
+  const rows = templateRows(insert, values);
   // Finds the column of a token that is a top-level field.
   const find = (field: string): ColumnInfo | undefined =>
     columns?.[statement.sources.findIndex((source) => source.from === "payload" && source.path.join(".") === field)];

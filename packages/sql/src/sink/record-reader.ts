@@ -167,7 +167,9 @@ export class RecordReader {
       const field = this.members.shape.names[mapping.members[index]!];
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
-      const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
+      // The server rejects a fraction for an integer itself.
+      const mayChange = column.coercion?.type === "integer" ? types?.isLenient === true : column.coercion !== undefined;
+      const isCoerced = mayChange && !(types && isFullyChecked(field, column, types));
       const source = types?.described.get(field)?.type;
       const conversion = this.setup.conversions?.(column, source);
       const holdsJsonText = source?.kind === "json" && column.neutral?.kind === "string";
@@ -229,8 +231,10 @@ export class RecordReader {
         return metadata.has("postgres.operation") ? "keep" : undefined;
       },
       decodesHex: true,
+      isLenient: types?.isLenient === true,
       report: (loss, message) => warnings.report(loss, message, batch, index),
       rounded: ({ name, coercion }, isUnexpected) => {
+        if (types?.isLenient) return warnings.rounded(name, batch, index);
         if (types?.rejectsRounding && coercion?.type === "time")
           throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
         if (types?.rejectsAllRounding || (types?.isStrict && (isUnexpected || types.described.has(this.field))))

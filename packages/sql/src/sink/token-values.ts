@@ -42,6 +42,7 @@ export class TokenValues {
   /** For each token, the column that would coerce its value, if known. */
   private readonly coerced: readonly (ColumnInfo | undefined)[];
   private readonly conversions: readonly (Conversion | undefined)[];
+  private readonly isLenient: boolean;
   private readonly binding: Binding;
   /** The tokens that must have a value, because a NULL key never conflicts. */
   private readonly keyTokens: readonly number[];
@@ -58,7 +59,9 @@ export class TokenValues {
     columns: readonly (ColumnInfo | undefined)[] = [],
     keyTokens: readonly number[] = [],
     conversions?: Conversions,
+    isLenient = false,
   ) {
+    this.isLenient = isLenient;
     this.conversions = columns.map((column) => column && conversions?.(column));
     this.keyTokens = keyTokens;
     // A string token for a JSON column is JSON text on every database.
@@ -148,6 +151,7 @@ export class TokenValues {
           adaptValue(column, kind, bytes, start, end, {
             jsonStrings: () => undefined,
             decodesHex: false,
+            isLenient: this.isLenient,
             report: (loss, message) => this.warnings?.report(loss, message, batch, index),
             rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
           });

@@ -21,6 +21,8 @@ export interface ValueContext {
   jsonStrings(): "parse" | "keep" | undefined;
   /** Whether a string of hexadecimal digit pairs is decoded for a binary column. */
   readonly decodesHex: boolean;
+  /** `value_format: mq_bridge`: the database may round a number or time, ignore an offset, and parse a string as JSON. */
+  readonly isLenient: boolean;
   report(loss: Loss, message: string): void;
   /** @param isUnexpected More than a fraction is lost, or the column is not a floating-point column. */
   rounded(column: ColumnInfo, isUnexpected?: boolean): void;
@@ -68,7 +70,8 @@ export function adaptValue(
   if (coercion?.type === "json") return adaptJson(column, coercion, kind, bytes.subarray(start, end), context);
   if (kind !== FieldKind.string && kind !== FieldKind.number) return checkScalar(column);
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
-  if (coercion?.type === "decimal" && coercion.scale >= 0 && isInteger(bytes, start, end)) return undefined;
+  const takesIntegers = coercion?.type === "integer" || (coercion?.type === "decimal" && coercion.scale >= 0);
+  if (takesIntegers && isInteger(bytes, start, end)) return undefined;
   return adaptText(column, kind, textOf(kind, bytes, start, end), context);
 }
 
@@ -87,18 +90,43 @@ function checkByte(column: string, readsEscapes: boolean, text: string): undefin
   throw errors.INEXACT({ column, reason }, { hint: "change the column to text, or upgrade the server" });
 }
 
-function checkScale(column: string, scale: number, text: string): undefined {
-  if (digitsOf(text).scale <= scale) return undefined;
-  throw errors.INEXACT({ column, reason: `it has more than ${scale} decimal places` });
+/** Rejects a number or time of which the column would store only a part, or reports it if the database may round. */
+function losesPrecision(column: ColumnInfo, reason: string, context: ValueContext): void {
+  if (!context.isLenient) throw errors.INEXACT({ column: column.name, reason });
+  context.rounded(column);
+}
+
+function checkScale(column: ColumnInfo, scale: number, text: string, context: ValueContext): undefined {
+  if (digitsOf(text).scale > scale) losesPrecision(column, `it has more than ${scale} decimal places`, context);
+  return undefined;
+}
+
+/** Rounds a fraction as the servers do a double: to the nearest integer, and a tie to the even one. */
+function roundToInteger(column: ColumnInfo, text: string, context: ValueContext): Field | undefined {
+  const value = Number(text);
+  const nearest = Math.round(value);
+  if (digitsOf(text).scale <= 0 || !Number.isSafeInteger(nearest)) return undefined;
+
+  context.rounded(column);
+  const isOddTie = nearest - value === 0.5 && nearest % 2 !== 0;
+  return { kind: FieldKind.number, bytes: Buffer.from(String(isOddTie ? nearest - 1 : nearest)) };
 }
 
 /**
  * PostgreSQL ignores its thousands separator wherever it is, so it would read another locale's 12,50 as 1250. A plain
  * decimal gets the database's decimal separator. An amount in any other format must already have it.
  */
-function adaptMoney(column: string, point: string, scale: number, kind: Kind, text: string): Field | undefined {
+function adaptMoney(
+  info: ColumnInfo,
+  point: string,
+  scale: number,
+  kind: Kind,
+  text: string,
+  context: ValueContext,
+): Field | undefined {
+  const column = info.name;
   if (DECIMAL.test(text.trim())) {
-    checkScale(column, scale, text);
+    checkScale(info, scale, text, context);
     if (point === ".") return undefined;
     if (kind === FieldKind.number || !/^\s*[+-]?[1-9]\d{0,2}\.\d{3}\s*$/.test(text))
       return stringField(text.replace(".", point));
@@ -108,7 +136,7 @@ function adaptMoney(column: string, point: string, scale: number, kind: Kind, te
   // A point after a letter belongs to a currency symbol such as "Fr.".
   const [, before = "", separator, digits = ""] = /^(.*)(?<!\p{L})([.,])(\d+)/su.exec(text) ?? [];
   if (separator === undefined) return undefined;
-  if (separator === point) return checkScale(column, scale, `.${digits}`);
+  if (separator === point) return checkScale(info, scale, `.${digits}`, context);
   // It groups thousands if it is between a digit and three digits, and the decimal separator does not precede it.
   if (digits.length === 3 && /\d$/.test(before) && !before.includes(point, before.search(/\d/))) return undefined;
   const reason = `its decimal separator is "${separator}", and that of the database's lc_monetary is "${point}"`;
@@ -120,9 +148,13 @@ function adaptMoney(column: string, point: string, scale: number, kind: Kind, te
 function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueContext): Field | undefined {
   const { coercion, name } = column;
   switch (coercion?.type) {
+    case "integer":
+      return context.isLenient && kind === FieldKind.number ? roundToInteger(column, text, context) : undefined;
     case "decimal":
-      if (coercion.moneyPoint) return adaptMoney(name, coercion.moneyPoint, coercion.scale, kind, text);
-      return checkScale(name, coercion.scale, text);
+      // MySQL's encoder takes no fraction for an integer.
+      if (context.isLenient && column.neutral?.kind === "integer") return roundToInteger(column, text, context);
+      if (coercion.moneyPoint) return adaptMoney(column, coercion.moneyPoint, coercion.scale, kind, text, context);
+      return checkScale(column, coercion.scale, text, context);
     case "float32":
     case "float64":
       if (isRounded(coercion, text)) context.rounded(column, Math.abs(Number(text)) >= EXACT_INTEGERS[coercion.type]);
@@ -131,7 +163,7 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
       if (isRounded(coercion, text)) context.rounded(column);
       return undefined;
     case "date":
-      return adaptDate(name, text);
+      return adaptDate(column, text, context);
     case "time":
       return adaptTime(column, coercion, text, context);
     case "binary": {
@@ -175,10 +207,10 @@ function isRounded(coercion: Coercion, text: string): boolean {
   }
 }
 
-function adaptDate(column: string, text: string): Field | undefined {
-  checkTemporal(column, text, true);
+function adaptDate(column: ColumnInfo, text: string, context: ValueContext): Field | undefined {
+  checkTemporal(column.name, text, true);
   const [, date, time] = /^([+-]?\d{4,}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
-  if (time && /[1-9]/.test(time)) throw errors.INEXACT({ column, reason: "it has a time of day" });
+  if (time && /[1-9]/.test(time)) losesPrecision(column, "it has a time of day", context);
   return date === undefined ? undefined : stringField(text.endsWith(" BC") ? `${date} BC` : date);
 }
 
@@ -188,14 +220,14 @@ function adaptTime(
   text: string,
   context: ValueContext,
 ): Field | undefined {
-  const { dropsDate, dropsZone } = coercion;
-  if (dropsDate && /^[+-]?\d{4,}-\d\d-\d\d/.test(text))
-    throw errors.INEXACT({ column: column.name, reason: "it has a date" });
-  if (dropsDate && dropsZone && /:\d\d(?:\.\d+)? ?[+-][\d:]*[1-9]/.test(text))
+  const { dropsDate, dropsZone, ignoresOffset } = coercion;
+  const needsUtc = dropsZone && !(ignoresOffset && context.isLenient);
+  if (dropsDate && /^[+-]?\d{4,}-\d\d-\d\d/.test(text)) losesPrecision(column, "it has a date", context);
+  if (dropsDate && needsUtc && /:\d\d(?:\.\d+)? ?[+-][\d:]*[1-9]/.test(text))
     throw errors.INEXACT({ column: column.name, reason: "it has a time zone" });
   checkTemporal(column.name, text, !dropsDate);
   if (isRounded(coercion, text)) context.rounded(column);
-  return dropsZone ? toUtc(text) : undefined;
+  return needsUtc ? toUtc(text) : undefined;
 }
 
 /** MySQL reads 127 as 00:01:27 or as January 27, 2000, and 03:04:05 as April 5, 2003. */
@@ -339,7 +371,10 @@ function adaptJsonString(
   text: string,
   context: ValueContext,
 ): Field | undefined {
-  const mode = context.jsonStrings();
+  let mode = context.jsonStrings();
+  // A string that is not JSON text is left to the driver, so that PostgreSQL does not reject its row.
+  if (context.isLenient) mode ??= native === "parse" || isJsonText(text) ? "parse" : "keep";
+
   if (mode === undefined && (native === "keep" ? JSON_TEXT.test(text) : !/^\s*[[{]/.test(text))) {
     const effect =
       native === "keep"
@@ -353,6 +388,16 @@ function adaptJsonString(
   if (mode === undefined || mode === native) return undefined;
   // Encoders pass the bytes of an object through as JSON text.
   return { kind: FieldKind.object, bytes: Buffer.from(mode === "parse" ? wellFormed(text) : JSON.stringify(text)) };
+}
+
+function isJsonText(text: string): boolean {
+  if (!JSON_TEXT.test(text.trim())) return false;
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 export function stringField(text: string): Field {

@@ -9,7 +9,15 @@ import {
 import { checkTls } from "@mqb/net";
 import { type Diagnostic, defineEndpoint } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig } from "@mqb/sdk/commands";
-import { captureIdentity, DEFAULT_SLOT, invalidConfig, slotEffect, slotFor, TablePatterns } from "@mqb/sql/unstable";
+import {
+  captureIdentity,
+  DEFAULT_SLOT,
+  invalidConfig,
+  slotEffect,
+  slotFor,
+  TablePatterns,
+  withStandardFormat,
+} from "@mqb/sql/unstable";
 import { parseAddress } from "../client/url.ts";
 import { openBacklog } from "./backlog.ts";
 import { checkpointCdc } from "./checkpoint.ts";
@@ -56,7 +64,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
       },
     ],
     traits: (written) => captureTraits(written, "postgres.table"),
-    copy: { source: (written, request) => captureCopy(written, request, effectOf(written)) },
+    copy: { source: (written, request) => captureCopy(withStandardFormat(written), request, effectOf(written)) },
     checkpoint: checkpointCdc,
     probe: probeCdc,
     resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,

@@ -27,6 +27,7 @@ export const dialect: Dialect = {
   hasCopy: true,
   hasCustomClaims: true,
   formatsValues: true,
+  formatsSnapshots: true,
   suspendsTriggers: true,
   combinesAlterations: true,
   hasArrays: true,

@@ -67,13 +67,15 @@ WITH RECURSIVE types AS (
 SELECT t.oid, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE 0 END, coalesce(e.oid, 0), e.typdelim
 FROM types t LEFT JOIN pg_type e ON e.oid = t.typelem AND e.typarray = t.oid AND t.typtype <> 'd'`;
 
-/** The differences from the standard forms. `value_format: mq_bridge` sets the last two, as recorded from mq-bridge. */
+/** The differences from the standard forms. `value_format: mq_bridge` sets all but the first, as recorded from mq-bridge. */
 interface FormOptions {
   readonly rfc3339?: boolean;
   /** A domain over a scalar other than JSON is a string. */
   readonly domainsAsText?: boolean;
   /** Values look like the server's casts to `float8`, `text` and `jsonb`. */
   readonly serverCasts?: boolean;
+  /** A `bytea` is Base64 instead of hex. */
+  readonly base64?: boolean;
 }
 
 /** Chooses the JSON form of each type, for every reader. It caches catalog lookups, because base types never change. */
@@ -87,6 +89,10 @@ export class ValueForms {
 
   static forQueries({ rfc3339, mqBridge = false }: ValueOptions): ValueForms {
     return new ValueForms({ rfc3339, domainsAsText: mqBridge, serverCasts: mqBridge });
+  }
+
+  static forChanges({ rfc3339, mqBridge = false }: ValueOptions): ValueForms {
+    return new ValueForms({ rfc3339, domainsAsText: mqBridge, base64: mqBridge });
   }
 
   has(type: number): boolean {
@@ -131,10 +137,11 @@ export class ValueForms {
   }
 
   private scalarKind(type: number, isDomain: boolean): ValueKind {
-    const { rfc3339, domainsAsText, serverCasts } = this.options;
+    const { rfc3339, domainsAsText, serverCasts, base64 } = this.options;
     if (rfc3339 && (type === TIMESTAMP || type === TIMESTAMPTZ)) return KIND.rfc3339;
     const kind = KINDS.get(type) ?? KIND.text;
     if (isDomain && domainsAsText && kind !== KIND.json && kind !== KIND.bool) return KIND.text;
+    if (base64 && type === BYTEA) return KIND.base64;
     return (serverCasts ? MQ_BRIDGE_KINDS.get(type) : undefined) ?? kind;
   }
 

@@ -17,6 +17,7 @@ export const KIND = {
   trimmed: 10,
   masked: 11,
   iso8601: 12,
+  base64: 13,
 } as const;
 export type ValueKind = (typeof KIND)[keyof typeof KIND];
 
@@ -128,8 +129,9 @@ function writeTimestamp(bytes: Buffer, from: number, to: number, out: Buffer, at
   return writeRfc3339(bytes, from, isUtc ? to - 3 : to, isUtc, out, at) ?? writeString(bytes, from, to, out, at);
 }
 
-/** Reproduces the server's casts, through which mq-bridge reads. */
+/** Reproduces the forms of mq-bridge, most of which come from the server's casts. */
 function castJson(kind: ValueKind, text: string): string {
+  if (kind === KIND.base64) return `"${Buffer.from(text.slice(2), "hex").toString("base64")}"`;
   if (kind === KIND.widened) return /\d$/.test(text) ? doubleText(Math.fround(Number(text))) : `"${text}"`;
   if (kind === KIND.trimmed) return JSON.stringify(text.replace(/(?<! ) +$/, ""));
   if (kind === KIND.iso8601) return `"${text.replace(" ", "T").replace("+00", "+00:00")}"`;

@@ -7,6 +7,6 @@ export function openCapture(
   options: Readonly<Record<string, unknown>>,
   context: CaptureOptions = {},
 ): Promise<Capture> {
-  const config = cdcSchema.parse(options);
+  const config = cdcSchema.parse({ value_format: "standard", ...options });
   return Capture.open(plugin.endpoints!["postgres_cdc"]!, config, [standard, plugin], context);
 }

@@ -231,6 +231,27 @@ it("repeats rows as changes if they changed during an interruption", async () =>
   );
 });
 
+it.each([
+  ["standard", "abcd03"],
+  ["mq_bridge", "q80D"],
+])("continues after a binary key, and describes its form, with value_format: %s", async (value_format, last) => {
+  await using dir = await TempDir.create();
+  await db.sql(`CREATE TABLE c (id bytea PRIMARY KEY); CREATE PUBLICATION q FOR TABLE c;
+    INSERT INTO c VALUES ('\\xabcd01'), ('\\xabcd02'), ('\\xabcd03')`);
+  const withStore = config({ publication: "q", value_format, checkpoint_store: `file://${dir.file("cp.json")}` });
+  const first = await openCapture(withStore);
+  await first.take(2, 2);
+  await first.close();
+
+  const second = await openCapture(withStore, { draining: true });
+  const [description] = await second.consumer.describe!();
+  const messages = await second.drain();
+  await second.close();
+
+  expect(messages.map((message) => message.json())).toEqual([{ id: last }]);
+  expect(description!.columns[0]!.type.kind).toBe(value_format === "standard" ? "binary" : "string");
+});
+
 it("consume: snapshot delivers rows with their table and key, and creates no slot", async () => {
   await db.sql("INSERT INTO a VALUES (1, 10), (2, 20); INSERT INTO b VALUES (E'x\\ty\\\\z', 30)");
   const capture = await openCapture(config({ consume: "snapshot" }), { draining: true });

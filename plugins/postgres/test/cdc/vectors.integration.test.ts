@@ -11,7 +11,6 @@ import { TempDir } from "@mqb/testkit";
 import transform from "@mqb/transform";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { withRecordedValues } from "../../../../packages/sql/test/vectors.ts";
 import plugin from "../../src/index.ts";
 import { createSlotDatabase } from "./slots.ts";
 
@@ -22,7 +21,7 @@ import { createSlotDatabase } from "./slots.ts";
 const DIFFERENT: Readonly<Record<string, string>> = {
   "646-cdc-toast-unchanged":
     "omitted columns are listed; with REPLICA IDENTITY FULL none is omitted, and the key is the primary key",
-  "647-cdc-every-type": "JSON keeps its digits, bytes are hex as everywhere, nested arrays are arrays",
+  "647-cdc-every-type": "JSON keeps its digits, nested arrays are arrays",
   "653-cdc-snapshot": "snapshot rows name their table and have stable ids",
   "654-cdc-capture-all-composite-key": "a table with a composite key is read instead of rejected",
   "782-pg-cdc-to-pg-columns": "bytes and JSON survive a copy between tables",
@@ -132,7 +131,7 @@ async function run(name: string): Promise<void> {
       .replaceAll("@PG@", db.url)
       .replaceAll("@W@", dir.path)
       .replace(/object_store: \{ url: "s3:\/\/vec\/(\w)"/g, (_, folder) => `file: { path: "${dir.file(folder)}"`);
-    const routes = parse(withRecordedValues(config)) as Readonly<Record<string, unknown>>;
+    const routes = parse(config) as Readonly<Record<string, unknown>>;
     const steps = [...(vector.before ?? []), ...(vector.between ?? []), ...(vector.after ?? [])];
     for (const step of steps) {
       const database = new URL(db.url).pathname.slice(1);

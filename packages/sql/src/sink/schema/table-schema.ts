@@ -60,6 +60,8 @@ export class TableSchema {
       inferred: new Map(state.inferred),
       untyped: source?.untyped === true,
       stringRule: this.fields.stringRule,
+      // A table that the sink may alter is widened instead.
+      isLenient: config.value_format === "mq_bridge" && !this.ownership.mayAlter,
       rejectsRounding: isStrict || state.isCreated === true || followsSourceTables(config) || managed !== undefined,
       rejectsAllRounding: managed !== undefined,
       isStrict,

@@ -1,9 +1,10 @@
 import { describeChangedTable } from "@mqb/cdc";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
+import { type ColumnInfo, type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { describe } from "../../catalog.ts";
 import { dialect } from "../../dialect/dialect.ts";
+import { KIND } from "../../values/write.ts";
 import { findPublication, type PublishedTable } from "../server/catalog.ts";
 import { findSelectedTables } from "../server/selected-tables.ts";
 import type { Resources } from "./resources.ts";
@@ -40,10 +41,21 @@ export async function describeTable(
   if (!info) return undefined;
 
   const all = info.columns;
-  const columns = all.filter((column) => table.columns.some((published) => published.name === column.name));
-  for (const column of all.filter((item) => item.generated && !columns.includes(item)))
+  const oids = new Map(table.columns.map((published) => [published.name, published.type]));
+  for (const column of all.filter((item) => item.generated && !oids.has(item.name)))
     resources.warnOnce(
       `the generated column ${column.name} of ${name} is not copied, because PostgreSQL does not publish it; unless the target has it, add it there with the same expression`,
     );
+
+  const columns = all.flatMap((column) => {
+    const oid = oids.get(column.name);
+    if (oid === undefined) return [];
+    return resources.types.of(oid).kind === KIND.base64 ? asText(column) : column;
+  });
   return describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, dialect);
+}
+
+/** A target would decode the values of a binary column as hex. */
+function asText(column: ColumnInfo): ColumnInfo {
+  return { ...column, neutral: { kind: "string" }, portableType: "text" };
 }

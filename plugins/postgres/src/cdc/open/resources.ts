@@ -1,6 +1,6 @@
 import { CaptureSource, ChangeCheckpoint } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
-import { databaseLocation, sourceTableName, valueOptionsOf } from "@mqb/sql/unstable";
+import { databaseLocation, sourceTableName, valueOptionsOf, withValueFormat } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
@@ -46,8 +46,9 @@ export class Resources extends CaptureSource<CdcConfig> {
   constructor(config: CdcConfig, context: OpenContext) {
     super(config, context, targetOf(config.url), slotOf(config));
     this.slot = slotOf(config);
-    const { rfc3339, mqBridge } = valueOptionsOf(config);
-    this.types = new ValueForms({ rfc3339, domainsAsText: mqBridge });
+    const values = valueOptionsOf(withValueFormat(config, context.routeOutput));
+    // The rows of a snapshot that a stream follows must look like its changes.
+    this.types = this.consume === "snapshot" ? ValueForms.forQueries(values) : ValueForms.forChanges(values);
   }
 
   async openCheckpoint(): Promise<void> {

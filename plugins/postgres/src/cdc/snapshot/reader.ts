@@ -5,7 +5,7 @@ import type pg from "pg";
 import { tableColumns } from "../../catalog.ts";
 import { destroyConnection } from "../../client/connect.ts";
 import { locksOf, transactionSetup } from "../../client/session.ts";
-import { arrayText } from "../../convert.ts";
+import { arrayText, hexText } from "../../convert.ts";
 import { CopyPages, copyColumns } from "../../values/copy-pages.ts";
 import { CopyText } from "../../values/copy-text.ts";
 import type { ValueForms } from "../../values/forms.ts";
@@ -131,8 +131,12 @@ function keyText(payload: Buffer, { columns }: PublishedTable, name: string, typ
   if (value instanceof JsonNumber) return value.text;
   if (isJsonArray(value)) return arrayText(value);
   if (isJsonObject(value)) return writeJson(value).toString();
-  const isBytes = columns.some((column) => column.name === name && types.of(column.type).kind === KIND.bytes);
-  return `${isBytes ? "\\x" : ""}${String(value)}`;
+
+  const text = String(value);
+  const column = columns.find((candidate) => candidate.name === name);
+  const kind = column && types.of(column.type).kind;
+  if (kind === KIND.base64) return hexText(Buffer.from(text, "base64"));
+  return kind === KIND.bytes ? `\\x${text}` : text;
 }
 
 function copyStatement(table: PublishedTable, cursor: string | undefined, after: string | undefined): string {
