@@ -33,6 +33,22 @@ it.each([
   expect(lines.join()).toContain(`"${option}":true`);
 });
 
+const POSTGRES = "postgres://app@host/shop?table=t";
+
+it.each([
+  ["a SQL table", POSTGRES],
+  ["a ClickHouse table", "clickhouse://host/shop?table=t"],
+  ["dead letters in SQL", `out.jsonl|dlq?endpoint=${encodeURIComponent(POSTGRES)}`],
+  ["dead letters in ClickHouse", `out.jsonl|dlq?endpoint=${encodeURIComponent("clickhouse://host/shop?table=t")}`],
+  ["a lookup", `out.jsonl|lookup?into=a&from=${encodeURIComponent("postgres://app@host/shop?lookup_query=select 1")}`],
+])("gives %s the standard values, unless the copy has the defaults of a route", async (_, target) => {
+  const plan = await createPlanner();
+  const planned = async (flags: object) => (await plan("in.jsonl", target, flags)).join();
+
+  expect(await planned({})).toMatch(/value_format\W+standard/);
+  expect(await planned({ route_defaults: true })).not.toMatch(/value_format|^error/);
+});
+
 /** SQLite as a third party would provide it: the endpoint `acme`, for URIs such as `acme://a.db`. */
 function acme(overrides: object = {}) {
   const scheme = sqlite.schemes!["sqlite"] as SchemeDefinition;

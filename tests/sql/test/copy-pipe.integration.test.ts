@@ -19,10 +19,10 @@ const tableOf = (count: number): string[] => [TABLE, `INSERT INTO t ${rowsUpTo(c
 const pipedRows = async (database: Database): Promise<number> =>
   Number(await database.query(`SELECT count(*) FROM t WHERE ${PIPED}`));
 
-const scan = ({ url }: Database) => ({ sqlx: { url, table: "t" } });
+const scan = ({ url }: Database) => ({ sqlx: { url, table: "t", value_format: "standard" } });
 const snapshot = ({ url }: Database) => ({ postgres_cdc: { url, tables: "*", consume: "snapshot" } });
 const into = ({ url }: Database, options: object = {}) => ({
-  sqlx: { url, table: "t", columns: "detect", auto_create_table: true, ...options },
+  sqlx: { url, table: "t", columns: "detect", auto_create_table: true, value_format: "standard", ...options },
 });
 
 async function run(config: object, limit?: number) {

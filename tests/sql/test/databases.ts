@@ -133,7 +133,8 @@ function describe(error: unknown): string {
 /** Opens a sink on table `t`. `send` returns "ok", "deduplicated" or "KIND: error" for each message. */
 export async function openSink({ url }: Pick<Database, "url">, options: object = APPLIES_CHANGES) {
   const log = recordingLogger();
-  const publisher = await createBridge({ registry, log }).openPublisher({ sqlx: { url, table: "t", ...options } });
+  const sqlx = { url, table: "t", value_format: "standard", ...options };
+  const publisher = await createBridge({ registry, log }).openPublisher({ sqlx });
   onTestFinished(() => publisher.close());
   return {
     details: () => publisher.status?.().details,

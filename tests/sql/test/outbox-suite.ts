@@ -10,7 +10,7 @@ import { createDatabase, type Database, isPostgres, registry, type Server } from
 export const OUTBOX = "CREATE TABLE outbox (id integer PRIMARY KEY, payload text)";
 
 const inputOf = ({ url }: Database, options: object = {}) => ({
-  sqlx: { url, table: "outbox", outbox_order: "id", polling_interval_ms: 5, ...options },
+  sqlx: { url, table: "outbox", outbox_order: "id", polling_interval_ms: 5, value_format: "standard", ...options },
 });
 
 export const insert = (...ids: number[]) => `INSERT INTO outbox VALUES ${ids.map((id) => `(${id}, '${id}')`)}`;

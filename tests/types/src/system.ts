@@ -73,12 +73,15 @@ export function matches(value: Value, kinds: readonly Kind[], pattern: RegExp): 
 export function sqlEndpoints(url: string): Pick<Database, "inputs" | "output"> {
   return {
     inputs: (table) => ({
-      scan: { sqlx: { url, table } },
-      cursor: { sqlx: { url, table, cursor_column: "id" } },
+      scan: { sqlx: { url, table, ...STANDARD } },
+      cursor: { sqlx: { url, table, cursor_column: "id", ...STANDARD } },
     }),
-    output: (table) => ({ sqlx: { url, table, columns: "detect", auto_create_table: true } }),
+    output: (table) => ({ sqlx: { url, table, columns: "detect", auto_create_table: true, ...STANDARD } }),
   };
 }
+
+/** The matrix describes the values of the short form. */
+export const STANDARD = { value_format: "standard" } as const;
 
 export function checkpoint(dir: TempDir, id: string): object {
   return { cursor_id: id, checkpoint_store: `file://${dir.file(`${id}.json`)}` };

@@ -37,16 +37,6 @@ async function searchServer(lab: Lab) {
 }
 
 export const documents = [
-  claim(
-    "clickhouse: an unknown field",
-    { mqBridge: ["1"], mqb: [], log: "no writable column" },
-    insert("Int32", '{"v":1,"w":2}'),
-  ),
-  claim(
-    "clickhouse: null for a column that is not nullable",
-    { mqBridge: ["0"], mqb: [], log: "does not fit" },
-    insert("Int32", '{"v":null}'),
-  ),
   claim("clickhouse: 300 for UInt8", { mqBridge: ["44"], mqb: [], log: "does not fit" }, insert("UInt8", '{"v":300}')),
   claim(
     "clickhouse: a number for DateTime64",

@@ -1,47 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@mqb/testkit";
-import { claim, type Lab, OUT, PYTHON, raw, through } from "../lab.ts";
-import { type Database, mariadb, postgres } from "../servers.ts";
+import { claim, OUT, PYTHON, raw, through } from "../lab.ts";
+import { mariadb, postgres } from "../servers.ts";
+import { AUTO, load, published, store, table } from "../tables.ts";
 
-type Open = (lab: Lab, setup: string) => Promise<Database>;
-
-const table = ({ url }: Database, options: object = {}) => ({ sqlx: { url, table: "t", ...options } });
-const AUTO = { columns: "auto" };
 const QUEUE = "id bigserial PRIMARY KEY, payload bytea NOT NULL, locked_until timestamptz, created_at timestamptz";
-
-/** Writes one JSON value to a column, and returns what is stored. */
-const store =
-  (open: Open, type: string, value: string, select = "v") =>
-  async (lab: Lab) => {
-    const db = await open(lab, `CREATE TABLE t (v ${type})`);
-    await lab.drain(lab.payloads(`{"v":${value}}`), table(db, AUTO));
-    return db.query(`SELECT ${select} FROM t`);
-  };
-
-/** Reads one value through a cursor. */
-const load =
-  (open: Open, type: string, literal: string, setup = "") =>
-  async (lab: Lab) => {
-    const db = await open(
-      lab,
-      `${setup} CREATE TABLE t (id int PRIMARY KEY, v ${type}); INSERT INTO t VALUES (1, ${literal})`,
-    );
-    return lab.read(table(db, { cursor_column: "id" }));
-  };
-
-/** Creates a published table with a slot, and returns the input that reads it. */
-async function published(lab: Lab, columns: string) {
-  const db = await postgres(lab, `CREATE TABLE t (${columns}); CREATE PUBLICATION p FOR TABLE t`);
-  const dropSlot = () =>
-    db.query(`SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '${lab.name}'`);
-  lab.defer(() => eventually(() => dropSlot().then(Boolean, () => false), "the slot to be released"));
-  await db.query(`SELECT pg_create_logical_replication_slot('${lab.name}', 'pgoutput')`);
-  const input = (options: object = {}) => ({
-    postgres_cdc: { url: db.url, publication: "p", slot_name: lab.name, ...options },
-  });
-  return { db, input, dropSlot };
-}
 
 export const sql = [
   claim(
@@ -146,7 +110,7 @@ export const sql = [
     "values in a change event",
     {
       mqBridge: ["ends", '{"id":1,"b":"/wA=","a":"{{1},{2}}","j":[1.5]}'],
-      mqb: ["ends", '{"id":1,"b":"ff00","a":[[1],[2]],"j":[1.50]}'],
+      mqb: ["ends", '{"id":1,"b":"/wA=","a":[[1],[2]],"j":[1.50]}'],
     },
     async (lab) => {
       const { db, input } = await published(lab, "id int PRIMARY KEY, b bytea, a int[], j jsonb");
@@ -230,11 +194,6 @@ export const sql = [
       return db.query("TABLE t");
     },
   ),
-  claim("insert_query: a fraction for an integer", { mqBridge: ["2"], mqb: [], log: "22P02" }, async (lab) => {
-    const db = await postgres(lab, "CREATE TABLE t (v int)");
-    await lab.drain(lab.payloads('{"v":1.5}'), table(db, { insert_query: "INSERT INTO t (v) VALUES (${payload:v})" }));
-    return db.query("TABLE t");
-  }),
   claim(
     "an upsert that conflicts on another unique key",
     { mqBridge: ["1|1|new"], mqb: ["1|1|old"], log: "unique index" },
@@ -263,21 +222,6 @@ export const sql = [
     },
   ),
   claim(
-    "write: excess decimal places",
-    { mqBridge: ["1.01"], mqb: [], log: "decimal places" },
-    store(postgres, "numeric(5,2)", "1.005"),
-  ),
-  claim(
-    "write: a time of day for a date",
-    { mqBridge: ["2024-01-02"], mqb: [], log: "time of day" },
-    store(postgres, "date", '"2024-01-02 03:04:05"'),
-  ),
-  claim(
-    "write: a date for a time",
-    { mqBridge: ["03:04:05"], mqb: [], log: "has a date" },
-    store(postgres, "time", '"2024-01-02 03:04:05"'),
-  ),
-  claim(
     "write: spaces beyond a varchar",
     { mqBridge: ["ab"], mqb: [], log: "longer than" },
     store(postgres, "varchar(2)", '"ab  "'),
@@ -287,13 +231,7 @@ export const sql = [
     { mqBridge: ["a"], mqb: [], log: "longer than" },
     store(postgres, '"char"', '"ab"'),
   ),
-  claim(
-    "write: a zone for a timestamp",
-    { mqBridge: ["2024-01-02 03:00:00"], mqb: ["2024-01-02 01:00:00"] },
-    store(postgres, "timestamp", '"2024-01-02T03:00:00+02:00"'),
-  ),
   claim("write: hex for bytea", { mqBridge: ["\\x66663030"], mqb: ["\\xff00"] }, store(postgres, "bytea", '"ff00"')),
-  claim("write: a string for jsonb", { mqBridge: ["[1]"], mqb: ['"[1]"'] }, store(postgres, "jsonb", '"[1]"')),
   claim(
     "write: a short value for binary(4)",
     { mqBridge: ["78000000"], mqb: [], log: "shorter than" },
@@ -320,34 +258,6 @@ export const sql = [
     "write: hex for varbinary",
     { mqBridge: ["66663030"], mqb: ["FF00"] },
     store(mariadb, "varbinary(8)", '"ff00"', "hex(v)"),
-  ),
-  claim(
-    "read: real",
-    { mqBridge: ["ends", '{"id":1,"v":0.10000000149011612}'], mqb: ["ends", '{"id":1,"v":0.1}'] },
-    load(postgres, "real", "0.1"),
-  ),
-  claim(
-    "read: char(4)",
-    { mqBridge: ["ends", '{"id":1,"v":"ab"}'], mqb: ["ends", '{"id":1,"v":"ab  "}'] },
-    load(postgres, "char(4)", "'ab'"),
-  ),
-  claim(
-    "read: inet",
-    { mqBridge: ["ends", '{"id":1,"v":"10.0.0.1/32"}'], mqb: ["ends", '{"id":1,"v":"10.0.0.1"}'] },
-    load(postgres, "inet", "'10.0.0.1'"),
-  ),
-  claim(
-    "read: an array of timestamps",
-    {
-      mqBridge: ["ends", '{"id":1,"v":["2024-01-02T03:04:05+00:00"]}'],
-      mqb: ["ends", '{"id":1,"v":["2024-01-02 03:04:05+00"]}'],
-    },
-    load(postgres, "timestamptz[]", `'{"2024-01-02 03:04:05Z"}'`),
-  ),
-  claim(
-    "read: a domain",
-    { mqBridge: ["ends", '{"id":1,"v":"5"}'], mqb: ["ends", '{"id":1,"v":5}'] },
-    load(postgres, "d", "5", "CREATE DOMAIN d AS int;"),
   ),
   claim(
     "read: NaN",

@@ -26,7 +26,7 @@ it.each(["postgres", "mariadb"] as const)("%s adds the old row to updates and de
       ...options,
     };
     const input = isPostgres
-      ? { postgres_cdc: { ...common, slot_name: `${source.name}_${name}` } }
+      ? { postgres_cdc: { ...common, slot_name: `${source.name}_${name}`, value_format: "standard" } }
       : { mysql_cdc: { ...common, cursor_id: name } };
     await drain({ input, output: { file: { path: dir.file(name), format: "json" } } });
     const text = await readFile(dir.file(name), "utf8").catch(() => "");

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { contentsOf, definitions, matches, type System, serverUrl } from "../system.ts";
+import { contentsOf, definitions, matches, type System, serverUrl, STANDARD } from "../system.ts";
 import { type Kind, parse, type ScalarKind, type Value } from "../value.ts";
 
 const NUMBERS: readonly Kind[] = ["boolean", "number", "float32", "float64", "bits", "bytes"];
@@ -130,7 +130,12 @@ export const clickhouse: System = {
         cursor: { clickhouse: { ...connection, table, cursor_column: "id" } },
       }),
       output: (table, isPrepared) => ({
-        clickhouse: { ...connection, table, ...(isPrepared ? { apply_changes: false } : { auto_create_table: true }) },
+        clickhouse: {
+          ...connection,
+          table,
+          ...STANDARD,
+          ...(isPrepared ? { apply_changes: false } : { auto_create_table: true }),
+        },
       }),
       [Symbol.asyncDispose]: async () => void (await query(`DROP DATABASE ${name} SYNC`)),
     };

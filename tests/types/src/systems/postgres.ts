@@ -10,6 +10,7 @@ import {
   type System,
   serverUrl,
   sqlEndpoints,
+  STANDARD,
 } from "../system.ts";
 import { parse, type ScalarKind, type Value } from "../value.ts";
 
@@ -118,7 +119,7 @@ export const postgres: System = {
     const { inputs, output } = sqlEndpoints(url);
     const cdc = (table: string, consume: string) => {
       const id = `${name}_${table}_${consume}`;
-      return { postgres_cdc: { url, publication: table, slot_name: id, consume, ...checkpoint(dir, id) } };
+      return { postgres_cdc: { url, publication: table, slot_name: id, consume, ...STANDARD, ...checkpoint(dir, id) } };
     };
     return {
       async create(table, columns) {
