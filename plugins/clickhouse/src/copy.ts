@@ -43,9 +43,11 @@ export const copy: CopyDefinition = {
       config: {
         ...(table && { table }),
         ...(isSnapshot && { apply_changes: false }),
+        value_format: "standard",
         ...written,
       },
     };
   },
   canApplyChanges: (config) => config["columns"] == null && config["lookup_query"] == null,
+  deadLetter: (written) => ({ config: { value_format: "standard", ...written } }),
 };
