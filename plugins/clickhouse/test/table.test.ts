@@ -7,6 +7,8 @@ it("suggests skipping unknown fields only if the row has a known one", () => {
     columns: new Map([["id", {} as Column]]),
     timezone: "UTC",
     skipsUnknownFields: false,
+    isLenient: false,
+    settings: {},
   };
   const hintFor = (...fields: string[]) => validateRow(table, new Map(fields.map((name) => [name, "1"])), "t")?.hint;
   expect(hintFor("id", "other")).toContain("input_format_skip_unknown_fields");

@@ -25,7 +25,14 @@ it.each<[Pick<ColumnDescription, "type" | "native">, string, string, string | Re
   [{ type: { kind: "string" } }, '"+49"', "Int32", /plus sign/],
 ])("converts %j %s for %s", (described, json, type, expected) => {
   const column = { name: "v", type, nullable: false, validate: () => undefined };
-  const table = { name: "t", columns: new Map([["v", column]]), skipsUnknownFields: false, timezone: "UTC" };
+  const table = {
+    name: "t",
+    columns: new Map([["v", column]]),
+    skipsUnknownFields: false,
+    isLenient: false,
+    settings: {},
+    timezone: "UTC",
+  };
   const source = { columns: [{ name: "v", nullable: false, ...described }], primaryKey: [] };
   let result: string;
   try {

@@ -28,7 +28,7 @@ function check(config: unknown) {
 
 function expand(route: object) {
   const { config, error } = expandRoute("r", { from: TOPIC, ...route }, registry);
-  if (!config) return { errors: [`${error?.message}; ${error?.hint}`] };
+  if (!config) return { errors: [`${error?.message}; ${error?.hint}`], config, options: undefined };
   return { ...check(config), config, options: Object.values(config["output"] as object)[0] };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { InputCapabilities } from "@mqb/core/plugin";
-import type { CopyDefinition, CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
+import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
 import { replacesPayload } from "./declarations.ts";
@@ -145,20 +145,6 @@ export function mayHaveChanges(tree: RouteTree): boolean {
 }
 
 /**
- * Makes a target and its branches apply the events of a change source. The endpoints of steps are not changed, because a failed
- * delete or truncate must not remove earlier dead letters.
- */
-export function withAppliedChanges(target: Endpoint): Endpoint {
-  const children = target.children.map(({ at, endpoint }) =>
-    endpoint.side === "output" ? { at, endpoint: withAppliedChanges(endpoint) } : { at, endpoint },
-  );
-
-  const options = optionsOf(target);
-  const applies = options["apply_changes"] == null && target.definition?.commands?.copy?.canApplyChanges?.(options);
-  return { ...target, children, config: applies ? { ...options, apply_changes: true } : target.config };
-}
-
-/**
  * Turns a message with an array of objects into rows if senders chose the payloads, the target needs objects, and no step says
  * what to do with a whole payload.
  */
@@ -189,14 +175,33 @@ export function withRowSplit(
   return { ...tree, target: inBranches(target) };
 }
 
-/** Calls the hook `forInput` of every endpoint that is written to. */
+/** Adds the defaults that depend on what the finished source can do, to every endpoint that is written to. */
 export function withInputDefaults(tree: RouteTree, input: InputCapabilities | undefined): RouteTree {
-  return mapTree(tree, {
-    endpoint(endpoint) {
-      const hook = endpoint.side === "output" ? endpoint.definition?.commands?.copy?.forInput : undefined;
-      return hook ? { ...endpoint, config: hook(optionsOf(endpoint), input) } : endpoint;
+  const target = input?.changes ? withAppliedChanges(tree.target) : tree.target;
+
+  return mapTree(
+    { ...tree, target },
+    {
+      endpoint(endpoint) {
+        const hook = endpoint.side === "output" ? endpoint.definition?.commands?.copy?.forInput : undefined;
+        return hook ? { ...endpoint, config: hook(optionsOf(endpoint), input) } : endpoint;
+      },
     },
-  });
+  );
+}
+
+/**
+ * Makes a target and its branches apply the events of a change source. The endpoints of steps are not changed, because a failed
+ * delete or truncate must not remove earlier dead letters.
+ */
+function withAppliedChanges(target: Endpoint): Endpoint {
+  const children = target.children.map(({ at, endpoint }) =>
+    endpoint.side === "output" ? { at, endpoint: withAppliedChanges(endpoint) } : { at, endpoint },
+  );
+
+  const options = optionsOf(target);
+  const applies = options["apply_changes"] == null && target.definition?.commands?.copy?.canApplyChanges?.(options);
+  return { ...target, children, config: applies ? { ...options, apply_changes: true } : target.config };
 }
 
 /**

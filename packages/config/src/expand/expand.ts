@@ -10,7 +10,6 @@ import {
   sourceDefaults,
   stepDefaults,
   targetDefaults,
-  withAppliedChanges,
   withFieldWatch,
   withInputDefaults,
   withRowSplit,
@@ -149,7 +148,6 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   const input = capabilitiesOf(source, flags.drain ?? (endsByItself || isRefresh), scope);
   const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
-    if (input.changes) tree = { ...tree, target: withAppliedChanges(tree.target) };
     tree = withRowSplit(tree, described, input, scope);
     tree = withLastStep(tree, described, scope);
     tree = withFieldWatch(tree, written.target, input, scope);
