@@ -13,7 +13,7 @@ it.each([
   "X-Telegram-Bot-Api-Secret-Token",
   "X-Amzn-Oidc-Data",
   "X-RapidAPI-Key",
-  "X-Shopify-Hmac-Sha256",
+  "X-Acme-Hmac-Sha256",
   "Ocp-Apim-Subscription-Key",
   "aeg-sas-key",
   "X-Webhook-Key",
@@ -24,6 +24,7 @@ it.each([
 
 it.each([
   "Idempotency-Key",
+  "X-Shopify-Hmac-Sha256",
   "key",
   "mqb.kafka.key",
   "partition_key",
