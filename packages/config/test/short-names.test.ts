@@ -106,6 +106,6 @@ it.each<[object, string]>([
 
 it("rejects several names for a key that is one value", () => {
   expect(expand({ steps: [{ id: "shop,id" }] }).problems).toMatchObject([
-    { path: ["steps", 0, "id"], hint: expect.stringContaining("${payload:shop}:${payload:id}") },
+    { path: ["steps", 0, "id"], hint: expect.stringContaining("${payload:shop}_${payload:id}") },
   ]);
 });

@@ -8,7 +8,7 @@ import {
   Template,
   type TemplateOptions,
 } from "@mqb/sdk";
-import { RECEIVED_PREFIX, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
+import { isWebhookSignature, RECEIVED_PREFIX, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import type { EntrySettings } from "./config.ts";
 import { HTTP_STATUS } from "./result.ts";
 
@@ -20,11 +20,13 @@ export function compiler(clock: Clock, counter: TemplateOptions["counter"]): Com
   return (text, options) => new Template(text, { ...options, clock, counter, env: process.env });
 }
 
-/**
- * Metadata that a request does not inherit: it would redirect the request, be mistaken for the response status, or
- * misroute the reply.
- */
-const NOT_INHERITED = ["http_method", "http_path", "http_query", HTTP_STATUS, "correlation_id", "reply_to"];
+/** Metadata that would redirect a request, be mistaken for the response status, or misroute the reply. */
+const CONTROL_KEYS = new Set(["http_method", "http_path", "http_query", HTTP_STATUS, "correlation_id", "reply_to"]);
+
+/** A webhook's signature is meant for the consumer of the message. */
+function isWithheld(key: string): boolean {
+  return CONTROL_KEYS.has(key) || isWebhookSignature(key);
+}
 
 /** Builds the requests of one lookup. */
 export class RequestBuilder {
@@ -70,9 +72,11 @@ export class RequestBuilder {
 
   private metadataOf(batch: MessageBatch, at: number): Metadata {
     const inherited = batch.metadata(at);
-    if (this.metadata.length === 0 && !NOT_INHERITED.some((key) => inherited.has(key))) return inherited;
+    const withheld = [...inherited.keys()].filter(isWithheld);
+    if (this.metadata.length === 0 && withheld.length === 0) return inherited;
+
     const metadata = new Map(inherited);
-    for (const key of NOT_INHERITED) metadata.delete(key);
+    for (const key of withheld) metadata.delete(key);
     for (const [key, template] of this.metadata) {
       metadata.set(key, template.render(batch, at));
       metadata.delete(RECEIVED_PREFIX + key);

@@ -13,6 +13,7 @@ const INHERITED = new Map([
   ["http_status_code", "404"],
   ["correlation_id", "c"],
   ["reply_to", "sender"],
+  ["Stripe-Signature", "t=1,v1=ab"],
 ]);
 
 async function requestFor(config: Partial<TestConfig>, message: Message): Promise<Message> {

@@ -32,6 +32,19 @@ function expand(route: object) {
   return { ...check(config), config, options: Object.values(config["output"] as object)[0] };
 }
 
+it.each([
+  [{ mongodb: { url: "mongodb://h", database: "d", collection: "c", format: "raw" } }, true],
+  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto" } }, true],
+  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto", key: "id" } }, false],
+  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto", apply_changes: false } }, false],
+  [{ file: { path: "log.jsonl" } }, false],
+])("warns that the named endpoint %j inserts change events: %s", (endpoint, warns) => {
+  const references = { get: () => endpoint, names: () => ["named"] };
+  const { problems } = expandRoute("r", { from: CDC, to: [TABLE, { ref: "named" }] }, registry, { references });
+
+  expect(problems.map(({ code }) => code)).toEqual(warns ? ["MQB_CONFIG_CHANGES"] : []);
+});
+
 describe("apply_changes", () => {
   const countApplying = (config: unknown) => JSON.stringify(config).split('"apply_changes":true').length - 1;
 

@@ -7,6 +7,7 @@ import { resolveMarks } from "../fields/marks.ts";
 import { capabilitiesOf } from "./declarations.ts";
 import {
   mayHaveChanges,
+  referenceWarnings,
   sourceDefaults,
   stepDefaults,
   targetDefaults,
@@ -172,7 +173,10 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   return {
     config: resolveMarks(marked, scope.registry),
     linted: marked,
-    problems: restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
+    problems: [
+      ...restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
+      ...(copy ? [] : referenceWarnings(tree, input, scope)),
+    ],
     notices: described?.notice === undefined ? notices : [described.notice, ...notices],
     source: described,
     resume,

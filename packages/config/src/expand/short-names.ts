@@ -151,7 +151,7 @@ function fieldTemplate(name: string, path: Path): string {
   if (tokens.length === 1) return tokens[0]!;
 
   const message = `"${name}" names several fields, but this option takes one`;
-  const hint = `join them in a template, such as ${tokens.join(":")}`;
+  const hint = `join them in a template, such as ${tokens.join("_")}`;
   throw new LocatedError(path, configErrors.SHORT_FORM({ message }, { hint }));
 }
 

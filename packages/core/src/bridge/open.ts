@@ -2,6 +2,7 @@
 // the layers of the runtime, and around those the configured middlewares.
 
 import type { RoutePlan } from "../config/check-route.ts";
+import { leavesGaps } from "../config/gaps.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
@@ -185,7 +186,7 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   if (outer.bridge.readOnly) checkReadOnly(resolved);
 
   const ownCapabilities = (middlewares[0]?.below ?? capabilities) as OutputCapabilities;
-  const scope = scopeBelow(middlewares, outer);
+  const scope = scopeBelow(resolved, outer);
   const transportContext = { ...contextFor(resolved, "output", scope), declared: capabilities };
   scope.guarded?.collect(resolved);
   let sink = await openUnlessAborted(scope, () => definition.output!.open(config, transportContext));
@@ -221,14 +222,17 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   return capabilities.ordered && !publisher.unsafeCombinesSends ? serialized(publisher) : publisher;
 }
 
-/** Withdraws the promises of the route that no longer hold for a sink behind these middlewares. */
-function scopeBelow(middlewares: readonly ResolvedMiddleware[], outer: OpenScope): OpenScope {
+/** Withdraws the promises of the route that no longer hold for a sink behind its middlewares. */
+function scopeBelow(resolved: ResolvedEndpoint, outer: OpenScope): OpenScope {
+  const { middlewares } = resolved;
+  const { routeInput } = outer;
   const takesFailures = middlewares.some(({ definition }) => definition.deadLetters);
   // Such a middleware may store state as soon as `send` resolves, so the batch must be durable by then.
   const needsDurableSend = middlewares.some(({ effects }) => !effects || effects.hazard);
 
   return {
     ...outer,
+    routeInput: routeInput && leavesGaps(resolved) ? { ...routeInput, hasGaps: true } : routeInput,
     tables: {
       ...outer.tables,
       describeInput: describeBelow(middlewares, outer),

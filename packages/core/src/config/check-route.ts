@@ -2,7 +2,7 @@ import type { OutputCapabilities } from "../contract/capabilities.ts";
 import type { References } from "../contract/definition.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
-import { handlerEffects, type MessageEffects } from "../contract/effects.ts";
+import { handlerEffects } from "../contract/effects.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { SOURCE_PREFIX } from "../message/origin.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -12,6 +12,7 @@ import { checkHandler, type HandlerPlan, withDefaultKey } from "./check-handler.
 import { checkLoad } from "./check-load.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { deliveryPolicy } from "./delivery-policy.ts";
+import { leavesGaps } from "./gaps.ts";
 import { inferGuarantee, type InferredGuarantee, isWeaker, type ReachedSink } from "./guarantee.ts";
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
 import { checkKeyReferences, checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
@@ -87,8 +88,7 @@ function planOf(
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
   const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
   const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
-  const source = resolveInput(raw["input"], scope, problems.at("input"));
-  const input = source && withGaps(source, raw["output"], scope);
+  const input = resolveInput(raw["input"], scope, problems.at("input"));
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input, middlewares, concurrency: options.concurrency },
@@ -155,30 +155,18 @@ function planOf(
 }
 
 function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedInput | undefined {
-  if (raw != null) return resolveEndpoint(raw, "input", scope, problems) as ResolvedInput | undefined;
+  if (raw == null) {
+    const hint = raw === null ? "null can only be an output" : undefined;
+    return problems.error("MQB_CONFIG_MISSING", `route "${scope.route}" has no "input"`, hint);
+  }
 
-  const hint = raw === null ? "null can only be an output" : undefined;
-  return problems.error("MQB_CONFIG_MISSING", `route "${scope.route}" has no "input"`, hint);
+  const input = resolveEndpoint(raw, "input", scope, problems) as ResolvedInput | undefined;
+  if (!input || !withDescendants(input).some(leavesGaps)) return input;
+  return { ...input, input: { ...input.input, hasGaps: true } };
 }
 
 function resolveOutput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedOutput | undefined {
   return resolveEndpoint(raw, "output", scope, problems) as ResolvedOutput | undefined;
-}
-
-/** Sets `InputCapabilities.hasGaps`. A sink needs it before its own middlewares are resolved, so they get a trial run. */
-function withGaps(input: ResolvedInput, rawOutput: unknown, scope: ResolveScope): ResolvedInput {
-  if (input.input.positions === "none") return input;
-
-  const output = resolveOutput(rawOutput, { ...scope, routeInput: input.input }, new Problems());
-  const hasGaps = (output ? [input, output] : [input]).flatMap(withDescendants).some(leavesGaps);
-  return hasGaps ? { ...input, input: { ...input.input, hasGaps } } : input;
-}
-
-/** An endpoint that selects by content, such as a `switch` with a default, still delivers every message. */
-function leavesGaps({ effects, middlewares }: ResolvedEndpoint): boolean {
-  const removes = (declared?: MessageEffects) =>
-    declared?.removesMessages || declared?.removesDuplicates || declared?.losesPositions;
-  return removes(effects) || middlewares.some((step) => removes(step.effects) || step.effects?.selectsBy !== undefined);
 }
 
 /** Reports a sink that requires positions from a source that has none. */

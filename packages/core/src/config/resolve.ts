@@ -19,9 +19,10 @@ import type { ExpressionCompiler } from "../contract/expression.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError, isMqbError } from "../errors/mqb-error.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
-import { type Parsed, parseEndpoint, reportUnknown } from "./parse-endpoint.ts";
+import { leavesGaps } from "./gaps.ts";
+import { type Parsed, type ParsedEndpoint, parseEndpoint, reportUnknown } from "./parse-endpoint.ts";
 import { formatPath, type Path, splitPath } from "./path.ts";
-import type { Problems } from "./problem.ts";
+import { Problems } from "./problem.ts";
 import { findStore, storeFields } from "./stores.ts";
 import { validate } from "./validate.ts";
 import { isMap } from "./value-type.ts";
@@ -100,7 +101,7 @@ export function resolveEndpoint(
   const report = problems.at(...(entry?.path ?? []));
   const found = entry && scope.registry.endpoint(entry.name);
   const names = parsed.middlewares.map((one) => scope.registry.middleware(one.name)?.name ?? one.name);
-  const nested: NestedContext = { side, scope, ancestors: [...ancestors, raw], middlewares: names };
+  const nested = withGaps(parsed, { side, scope, ancestors: [...ancestors, raw], middlewares: names });
   let own: Checked | undefined;
   if (entry && !found) reportUnknown("endpoint", entry.name, scope.registry, report);
   if (found) {
@@ -140,6 +141,25 @@ interface NestedContext {
   readonly scope: ResolveScope;
   readonly ancestors: readonly unknown[];
   readonly middlewares: readonly string[];
+}
+
+/** Sets `hasGaps` for an output that removes messages, and for the endpoints nested in it, but not for its siblings. */
+function withGaps({ transport, middlewares }: ParsedEndpoint, nested: NestedContext): NestedContext {
+  const { side, scope } = nested;
+  const { registry, routeInput } = scope;
+  if (side === "input" || !routeInput || routeInput.positions === "none" || routeInput.hasGaps) return nested;
+
+  // The effects are needed before the nested endpoints are resolved. Problems are reported by the full check that follows.
+  const effectsOf = (found: RegisteredComponent | undefined, config: unknown) => {
+    if (!found?.definition.effects) return undefined;
+    const definition = { ...found.definition, children: () => [], check: () => [] };
+    return checkConfig({ ...found, definition }, config, nested, new Problems())?.effects;
+  };
+  const hasGaps = leavesGaps({
+    effects: transport && effectsOf(registry.endpoint(transport.name), transport.config),
+    middlewares: middlewares.map(({ name, config }) => ({ effects: effectsOf(registry.middleware(name), config) })),
+  });
+  return hasGaps ? { ...nested, scope: { ...scope, routeInput: { ...routeInput, hasGaps } } } : nested;
 }
 
 type CheckedMiddleware = Omit<ResolvedMiddleware, "below">;

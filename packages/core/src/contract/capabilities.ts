@@ -133,7 +133,7 @@ export interface AdvancedInputCapabilities {
    */
   readonly tracksPositions?: boolean;
   /**
-   * Whether a step of the route removes or merges messages, so that a sink does not receive consecutive `positions`.
+   * Whether a step on the way to a sink removes or merges messages, so that it does not receive consecutive `positions`.
    * Default: `false`. The route sets it from the effects of its steps; a source does not declare it.
    */
   readonly hasGaps?: boolean;

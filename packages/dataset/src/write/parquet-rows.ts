@@ -218,7 +218,7 @@ export class ParquetRows {
     for (const column of description.columns) {
       const name = rename(column.name);
       const isTyped = this.infersTypes || this.declared.has(name);
-      fields.set(name, isTyped ? describedType(column) : NULL_TYPE);
+      fields.set(name, isTyped ? describedType(column) : typeInJson(column.type));
       if (isTyped && isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
     }
 
@@ -229,6 +229,16 @@ export class ParquetRows {
     const origin = { type: timed ?? described, rule, columns, omitted: this.omit };
     return { origin, decoders, hasCells: untyped === true, timePath: timed && this.timePath };
   }
+}
+
+/**
+ * The type of a column's JSON values, so that a file has the column even if all of them are null. Values that do not fit it, and
+ * those of nested types, are inferred.
+ */
+function typeInJson(type: ColumnType): FieldType {
+  if (type.kind === "json" || type.kind === "array") return NULL_TYPE;
+  if (type.kind === "integer" || type.kind === "float") return { kind: type.kind, bits: 64 };
+  return { kind: type.kind === "boolean" ? "boolean" : "string" };
 }
 
 function decode(payload: JsonObject, { decoders }: Table): JsonObject {

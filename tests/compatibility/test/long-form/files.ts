@@ -132,6 +132,21 @@ export const files: Claim[] = [
     archive((lab) => ({ fanout: [store(lab), OUT] })),
   ),
   same(
+    "objects next to a filtered branch",
+    BY_POSITION,
+    archive((lab) => ({ fanout: [store(lab), through(OUT, FILTER)] })),
+  ),
+  same(
+    "objects of a filtered and an unfiltered branch",
+    ["ends", "DATE/ID.jsonl", part("sqlx-orders", 1, 4)],
+    archive((lab) => ({ fanout: [store(lab), through(store(lab), FILTER)] })),
+  ),
+  same(
+    "objects in a filtered fan-out",
+    BY_TIME,
+    archive((lab) => through({ fanout: [store(lab), OUT] }, FILTER)),
+  ),
+  same(
     "objects after a switch with a default",
     BY_POSITION,
     archive((lab) => ({ switch: { when: [{ if: "id > 0", to: store(lab) }], default: OUT } })),
@@ -172,6 +187,15 @@ export const files: Claim[] = [
   ),
   same("CSV cells stay strings in Parquet", ["ends", '{"a":"1","b":""}', "DATE/ID.parquet"], (lab) =>
     throughParquet(lab, csv(lab.write("in", "a,b\n1,\n"))),
+  ),
+  same(
+    "Parquet keeps the columns that are always null",
+    ["ends", '{"a":null,"id":1,"n":null,"p":"1.50","u":null}', "DATE/ID.parquet"],
+    async (lab) => {
+      const setup = "CREATE TABLE t (a bool, id int, n int, p numeric, u uuid); INSERT INTO t (id, p) VALUES (1, 1.50)";
+      const { url } = await postgres(lab, setup);
+      return throughParquet(lab, { sqlx: { url, table: "t", cursor_column: "id" } });
+    },
   ),
   same("a partition folder adds no field, and null is written as null", ["a,b", "1,null"], async (lab) => {
     lab.write("store/dt=2026-01-02/a.jsonl", '{"a":1,"b":null}\n');
