@@ -26,6 +26,8 @@ export function avoidRescueColumn<T>(fields: ReadonlyMap<string, T>): ReadonlyMa
 export interface RowOrigin extends Origin {
   /** The columns that the file gets even if no row has them. */
   readonly columns: Fields;
+  /** For `columns` without a type: the one that each gets if all its values are null, instead of being omitted. */
+  readonly fallbacks?: Fields;
   /** The keys of the payload that are not stored. */
   readonly omitted: readonly string[];
 }
@@ -68,6 +70,7 @@ export class RowSchema implements Owner {
   private order = new Set<string>();
   private hasFixed = false;
   private readonly described = new WeakSet<Fields>();
+  private readonly fallbacks = new Map<string, FieldType>();
   private flatRows: FlatRows | undefined;
   /** The batch for which `flatRows` was compiled. */
   private compiledFor: MessageBatch | undefined;
@@ -114,6 +117,7 @@ export class RowSchema implements Owner {
       // A description may have only some columns, and a row only its key.
       if ([...columns.keys()].every((name) => row.has(name))) for (const name of row.keys()) this.order.add(name);
       this.describe(columns);
+      for (const [name, type] of origin.fallbacks ?? []) this.fallbacks.set(name, type);
     }
     this.check(row, origin);
 
@@ -159,6 +163,11 @@ export class RowSchema implements Owner {
    */
   fix(isFinal = false): Fields {
     const { root } = this;
+    for (const [name, type] of this.fallbacks) {
+      const shape = root.pending.get(name);
+      if (shape && !shape.type(false)) shape.describe(type);
+    }
+
     const shapes = [...root.pending.values()];
     // A file needs a column.
     if (!isFinal && root.fields.size === 0 && shapes.every((shape) => !shape.type(false)))

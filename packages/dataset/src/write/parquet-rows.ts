@@ -209,6 +209,7 @@ export class ParquetRows {
     const { fields: names = [], untyped } = description;
     const rename = this.hasChanges ? sourceColumnName : (name: string) => name;
     const fields = new Map<string, FieldType>(names.map((name) => [rename(name), NULL_TYPE]));
+    const fallbacks = new Map<string, FieldType>();
     const decoders = new Map<string, Decoder>();
     for (const [name, type] of untyped ? this.declared : []) {
       // With inferred types, the rule for cells already reads an empty scalar as null.
@@ -218,7 +219,8 @@ export class ParquetRows {
     for (const column of description.columns) {
       const name = rename(column.name);
       const isTyped = this.infersTypes || this.declared.has(name);
-      fields.set(name, isTyped ? describedType(column) : typeInJson(column.type));
+      fields.set(name, isTyped ? describedType(column) : NULL_TYPE);
+      if (!isTyped) fallbacks.set(name, typeInJson(column.type));
       if (isTyped && isEncoded(column.type)) decoders.set(column.name, decoderOf(column.type));
     }
 
@@ -226,15 +228,12 @@ export class ParquetRows {
     const described = { kind: "struct", fields: columns } as const;
     const timed = this.timePath && withEventTime(described, this.timePath);
     const rule = this.infersTypes ? stringRuleOf(this.context, description) : "text";
-    const origin = { type: timed ?? described, rule, columns, omitted: this.omit };
+    const origin = { type: timed ?? described, rule, columns, fallbacks, omitted: this.omit };
     return { origin, decoders, hasCells: untyped === true, timePath: timed && this.timePath };
   }
 }
 
-/**
- * The type of a column's JSON values, so that a file has the column even if all of them are null. Values that do not fit it, and
- * those of nested types, are inferred.
- */
+/** The type that the JSON values of a column usually have. Only the values can show that of a nested one. */
 function typeInJson(type: ColumnType): FieldType {
   if (type.kind === "json" || type.kind === "array") return NULL_TYPE;
   if (type.kind === "integer" || type.kind === "float") return { kind: type.kind, bits: 64 };
