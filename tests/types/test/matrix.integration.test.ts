@@ -151,7 +151,8 @@ describe.each([
       { name: "id", type: { kind: "integer", bits: 32 }, nullable: false },
       { name: "v", type: { kind: "timestamp", precision: 9, utc: false }, nullable: true },
     ] as const;
-    await replay({ messages, tables: [{ columns, primaryKey: [] }], changes: false }, input);
+    const output = { file: { ...input.file, infer_types: true } };
+    await replay({ messages, tables: [{ columns, primaryKey: [] }], changes: false }, output);
     await drain({ input, output: database.output(table, false), batch_size: 1, concurrency: 1 });
     expect((await database.read(table)).types.get("v")).toBe(type);
     expect((await valuesOf(database, table)).map((time) => String(time).replace(/000$/, ""))).toEqual(times);
