@@ -141,6 +141,16 @@ await withKafka(() => {
     await expect(opening).rejects.toMatchObject({ code: "MQB_KAFKA_NO_TOPIC", kind });
   });
 
+  it("reads a topic that it has waited for from its beginning, although a subscriber starts at the end", async () => {
+    const [topic, sink, log] = [freshName(), new CollectingPublisher(), recordingLogger()];
+    const starting = startRoute({ input: kafka(topic), startup_timeout_ms: 120_000 }, sink, { log });
+    await expect.poll(() => log.text()).toContain("has no topic");
+
+    await topicWith([{ value: "a" }, { value: "b" }], { topic });
+    await starting;
+    await expect.poll(() => texts(sink.messages).sort()).toEqual(["a", "b"]);
+  });
+
   describe("a topic pattern", () => {
     it("reads topics created later from their beginning", async () => {
       const stem = freshName();

@@ -1,4 +1,4 @@
-import { createBridge, createRegistry, type Route } from "@mqb/core";
+import { type BridgeOptions, createBridge, createRegistry, type Route } from "@mqb/core";
 import { describeError, type Message } from "@mqb/core/plugin";
 import file from "@mqb/file";
 import standard from "@mqb/standard";
@@ -25,10 +25,11 @@ export async function topicWith(records: readonly KafkaRecord[], config: Partial
 export async function startRoute(
   config: object,
   sink: CollectingPublisher = new CollectingPublisher(),
+  options: Pick<BridgeOptions, "log"> = {},
 ): Promise<Route> {
   const registry = createRegistry([plugin, file, standard, fakePlugin({ sink: { publisher: () => sink } })]);
   const defaults = { startup_timeout_ms: 30_000, reconnect_interval_ms: 100, output: { sink: {} } };
-  const route = createBridge({ registry }).route("r", { ...defaults, ...config } as never);
+  const route = createBridge({ registry, ...options }).route("r", { ...defaults, ...config } as never);
   onTestFinished(async () => void (await route.stop()), 60_000);
   await route.start();
   return route;

@@ -8,8 +8,8 @@ const signaturesIn = (headers: Readonly<Record<string, unknown>> = {}) =>
   Object.fromEntries(Object.keys(SIGNATURES).map((name) => [name, headers[name]]));
 
 /** Starts a service, and creates its topic with two records once the service has found it missing. */
-async function readLateTopic(lab: Lab, options: object) {
-  const input = { kafka: { url: variable("KAFKA_URL"), topic: lab.name, ...options } };
+async function readLateTopic(lab: Lab) {
+  const input = { kafka: { url: variable("KAFKA_URL"), topic: lab.name, group_id: lab.name } };
   lab.start({ input, output: OUT, reconnect_interval_ms: 200 });
   await eventually(() => /has no topic|UnknownTopic/.test(lab.log), "the missing topic to be logged", 60_000);
 
@@ -32,9 +32,7 @@ export const services: Claim[] = [
     await eventually(() => requests.length > 0, "the request", 60_000);
     return signaturesIn(requests[0]?.headers);
   }),
-  same("kafka: a service waits for its topic", ["a", "b"], (lab) => readLateTopic(lab, { group_id: lab.name })),
-  // A subscriber starts at the end of a topic that exists, but these records are newer than its start.
-  same("kafka: a subscriber waits for its topic", ["a", "b"], (lab) => readLateTopic(lab, {})),
+  same("kafka: a service waits for its topic", ["a", "b"], readLateTopic),
   same("kafka: a drain of a missing topic", "fails", (lab) =>
     lab.drain({ kafka: { url: variable("KAFKA_URL"), topic: lab.name, group_id: lab.name } }),
   ),
