@@ -3,7 +3,15 @@ import type { MessageBatch } from "@mqb/sdk";
 import { unixTimeHint } from "@mqb/sdk/tables";
 import { parquetErrors } from "./errors.ts";
 import { Misfit, type Owner, StructField } from "./field.ts";
-import { checkDeclaration, type Fields, formatFields, typeName, uniteFields, widerType } from "./field-type.ts";
+import {
+  checkDeclaration,
+  type Fields,
+  type FieldType,
+  formatFields,
+  typeName,
+  uniteFields,
+  widerType,
+} from "./field-type.ts";
 import { FlatRows } from "./flat-rows.ts";
 import type { Origin } from "./scalar.ts";
 import { isMemberName, JSON_TYPE, shapeIn } from "./shape.ts";
