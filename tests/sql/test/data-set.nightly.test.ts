@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { promisify } from "node:util";
 import { TempDir } from "@mqb/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { runCli } from "./cli.ts";
 import { createDatabase } from "./databases.ts";
 
@@ -50,10 +50,10 @@ it("copies a partitioned data set of pyarrow into PostgreSQL, from S3 as from a 
     run(executable, ["-c", CONNECT + script, origin, username, password, bucket], { cwd: dir.path });
   onTestFinished(() => python("bucket.objects.delete(); bucket.delete()").then(() => dir.remove()));
   await python(WRITE);
-  await dir.write(
-    ".env",
-    `AWS_ACCESS_KEY_ID=${username}\nAWS_SECRET_ACCESS_KEY=${password}\nAWS_ENDPOINT_URL=${origin}\n`,
-  );
+  // The command runs in this process, whose variables the AWS SDK reads.
+  vi.stubEnv("AWS_ACCESS_KEY_ID", username);
+  vi.stubEnv("AWS_SECRET_ACCESS_KEY", password);
+  vi.stubEnv("AWS_ENDPOINT_URL", origin);
   const database = await createDatabase("postgres");
   const copy = async (source: string, table: string, ...flags: string[]): Promise<void> => {
     const { code, stderr } = await runCli(
