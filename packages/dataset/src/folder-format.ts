@@ -9,7 +9,7 @@ export const FORMAT_ALIASES: ReadonlyMap<unknown, ExtensionOptions> = new Map(
   ["jsonl", "ndjson", "tsv"].map((name) => [name, EXTENSIONS.get(`.${name}`)!]),
 );
 
-/** Envelopes are `jsonl`. */
+/** The extension of each format. Those that are not listed hold envelopes, and get `jsonl`. */
 const FORMAT_EXTENSIONS: Readonly<Record<string, string>> = {
   raw: "bin",
   csv: "csv",

@@ -36,7 +36,7 @@ export const copy: CopyDefinition = {
     };
   },
   target(written, { drain, peer, sameType, nesting, isSourceStored }) {
-    // A proxy passes each request on as it came. A URL that is built from the payload makes another request.
+    // A proxy keeps the body of each request. A target whose URL comes from the payload is not one, even after a listener.
     const isProxy = sameType !== undefined && !String(written["url"]).includes("${payload:");
     const isGet = !isProxy && written["allow_override"] !== true && hasNoBody(written["method"]);
     // The caller of a listener waits for the response, and retries by itself.
@@ -60,7 +60,7 @@ export const copy: CopyDefinition = {
   }),
 };
 
-/** Many servers reject a GET or HEAD request with a body, and the others would get fields that are not meant for them. */
+/** Whether the method is GET or HEAD. Many servers reject a body with those, and others would get fields not meant for them. */
 function hasNoBody(method: unknown): boolean {
   return /^(?:get|head)$/i.test(String(method));
 }

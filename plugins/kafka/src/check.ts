@@ -88,7 +88,7 @@ function checkPlacement(config: KafkaConfig, { routeInput }: CheckContext, error
   if (config.preserve_partition && config.partition != null)
     error("partition", "`partition` and `preserve_partition` cannot be combined");
 
-  // An invalid input is unknown, and has its own error.
+  // `routeInput` is undefined if the input is invalid. Skip the comparison then, or one mistake would cause false errors here.
   const isOtherSystem = routeInput !== undefined && routeInput.system?.name !== "kafka";
   for (const name of ["preserve_partition", "copy_topic_config"] as const)
     if (config[name] && isOtherSystem) error(name, `\`${name}\` requires a kafka input`, "remove it");

@@ -167,7 +167,7 @@ function adaptToHttp(entry: EntrySettings): EntrySettings {
 
   // Pass the status through, so that 404 is a result and not a failure.
   const http: Record<string, unknown> = { ...from["http"], pass_through_status: true };
-  // The endpoint fills its URL from the request's payload, so it must get the message, and omit the body itself.
+  // Turn an empty `payload` into an empty `body`, because the endpoint needs the message's fields to fill its URL.
   if (payload === "" && String(http["url"]).includes("${payload:"))
     return { ...entry, payload: undefined, from: { ...from, http: { body: "", ...http } } };
   return { ...entry, from: { ...from, http } };

@@ -23,7 +23,7 @@ export function compiler(clock: Clock, counter: TemplateOptions["counter"]): Com
 /** Metadata that would redirect a request, be mistaken for the response status, or misroute the reply. */
 const CONTROL_KEYS = new Set(["http_method", "http_path", "http_query", HTTP_STATUS, "correlation_id", "reply_to"]);
 
-/** A webhook's signature is meant for the consumer of the message. */
+/** Whether a request omits this metadata of its message. A webhook's signature is meant only for the message's consumer. */
 function isWithheld(key: string): boolean {
   return CONTROL_KEYS.has(key) || isWebhookSignature(key);
 }

@@ -188,7 +188,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (broker?.password !== undefined && broker.username === undefined)
     report.error("password", "a password requires a user name", "set username");
   const topic = topicOf(config, context);
-  // An invalid input is unknown, and has its own error. The sink checks again when it opens.
+  // `routeInput` is undefined if the input is invalid, so allow wildcards then. The sink checks them again when it opens.
   const mayBeBridge = isBridge(context) || context.routeInput === undefined;
   const validate = context.side === "input" || (mayBeBridge && wildcardsOf(topic)) ? filterProblem : topicProblem;
   const problem = context.side === "output" && hasTokens(topic) ? undefined : validate(topic);

@@ -133,7 +133,7 @@ export function writeModeOf(options: WriteOptions, input: InputCapabilities | un
   // With gaps, each run of positions would be an object of its own.
   if (!input || input.positions === "none" || input.hasGaps) return "write_time";
 
-  // A replaced file repeats its positions, so its new records would be skipped as a replay.
+  // Do not name the objects of a file by position: a replaced file repeats them, so its records would be skipped as a replay.
   const { originKeys = [] } = input;
   if (originKeys.includes(FILE_RECORD)) return "rolling";
 

@@ -233,7 +233,7 @@ export class ParquetRows {
   }
 }
 
-/** The type that the JSON values of a column usually have. Only the values can show that of a nested one. */
+/** The type that the JSON values of a column usually have. JSON and array columns have none, because their values vary. */
 function typeInJson(type: ColumnType): FieldType {
   if (type.kind === "json" || type.kind === "array") return NULL_TYPE;
   if (type.kind === "integer" || type.kind === "float") return { kind: type.kind, bits: 64 };

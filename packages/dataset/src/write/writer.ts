@@ -177,7 +177,7 @@ function formatOpener(
       const parquet = { ...options, omit: folders.fields, eventTime: options.partition_time, target: output.target };
       const open = (state: string | undefined) =>
         openParquetFormat(parquet, { ...context, tables: { ...context.tables, describeInput, peekInput } }, state);
-      // mq-bridge would take the stored schema for data, so a folder that it could have written has none.
+      // Store the schema only with options that mq-bridge lacks, because its reader would take that object for messages.
       const storesSchema = isRolling || options.infer_types === true;
       return storesSchema
         ? await SharedFormat.load(output, name, open, signal)

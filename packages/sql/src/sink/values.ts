@@ -101,7 +101,7 @@ function checkScale(column: ColumnInfo, scale: number, text: string, context: Va
   return undefined;
 }
 
-/** Rounds a fraction as the servers do a double: to the nearest integer, and a tie to the even one. */
+/** Rounds to the nearest integer, and a tie to the even one. The servers round a double in the same way. */
 function roundToInteger(column: ColumnInfo, text: string, context: ValueContext): Field | undefined {
   const value = Number(text);
   const nearest = Math.round(value);

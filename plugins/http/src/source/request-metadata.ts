@@ -36,7 +36,8 @@ export function requestMetadata(
       if (settings.forwarded && !isForwarded(name.toLowerCase(), settings.forwarded)) continue;
       addReceivedHeader(metadata, name, value, prefix + name);
 
-      // A consumer may verify the signature. If this listener does, anyone who read it could send the request again.
+      // Pass a webhook's signature on, so that a consumer can verify it. A listener that verifies signatures itself withholds
+      // them, because anyone who has the body and its signature could send the request again.
       const isForConsumer = !settings.signature && isWebhookSignature(name) && stripCredentials(name, value) === value;
       if (isForConsumer) metadata.set(prefix + name, value);
     }

@@ -55,7 +55,7 @@ export async function describeTable(
   return describeChangedTable(table, { ...info, columns, primaryKey: table.primaryKey }, dialect);
 }
 
-/** A target would decode the values of a binary column as hex. */
+/** Describes Base64 columns as text, because a target would decode the values of a binary column as hex. */
 function asText(column: ColumnInfo): ColumnInfo {
   return { ...column, neutral: { kind: "string" }, portableType: "text" };
 }
