@@ -316,6 +316,11 @@ export interface TableInfo {
   readonly uniqueKeys: readonly (readonly string[])[];
   readonly primaryKey?: readonly string[];
   readonly hasForeignKeys?: boolean;
+  /**
+   * Only `uniqueKeys` relate one row to another: the table has no trigger, rule, foreign key to itself, partial unique
+   * index or exclusion constraint. Upserts of different keys may then be reordered. Default: `false`.
+   */
+  readonly hasIndependentRows?: boolean;
   /** The name of a MySQL engine, such as MyISAM, whose writes a rollback does not undo. */
   readonly nonTransactionalEngine?: string | undefined;
   /** Replaces `sql` in SELECT, UPDATE and DELETE to exclude the rows of the tables that inherit from this one. */

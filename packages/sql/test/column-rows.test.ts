@@ -4,13 +4,19 @@ import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";
 import { ColumnRows } from "../src/sink/column-rows.ts";
+import { dependsOnOtherRows } from "../src/sink/groups.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
 const verifySchema = async () => {};
-const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({ name, type: "text", generated: false }));
+const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({
+  name,
+  type: "text",
+  neutral: { kind: "string" },
+  generated: false,
+}));
 
 /** Records the written rows and the number of prepared statements. */
-function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: string[] } {
+function rowsOf(key: readonly string[] = [], isOrdered = false): { rows: ColumnRows; prepared: string[] } {
   const prepared: string[] = [];
   const prepare = async (some: readonly ColumnInfo[]): Promise<PreparedInsert> => {
     prepared.push(some.map(({ name }) => name).join());
@@ -27,6 +33,7 @@ function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: stri
     extra: undefined,
     prepare,
     target: "t",
+    isOrdered: () => isOrdered,
     warnings: new Warnings(recordingLogger(), "t"),
   });
   return { rows, prepared };
@@ -86,10 +93,32 @@ describe("rows of JSON objects", () => {
     expect(prepared).toEqual(["id,a", "id,b"]);
   });
 
-  it("start a new group when a key repeats", async () => {
-    const { rows } = rowsOf(["id"]);
-    const texts = ['{"id":1,"a":1}', '{"id":2,"a":2}', '{"id":1,"a":3}'];
-    const { groups } = await rows.build(batchOf(texts.map((text) => new Message(text))), verifySchema);
-    expect(groups.map(({ positions }) => positions)).toEqual([[0, 1], [2]]);
+  it.each([
+    { keys: "1 2 1 3 2 1", isOrdered: false, statements: "0 1 3, 2 4, 5" },
+    { keys: '"A-1" "a-1" "B-1" 7 "7"', isOrdered: false, statements: "0 2 3, 1 4" },
+    { keys: '1 1 "é" 2', isOrdered: false, statements: "0, 1 2 3" },
+    { keys: "1 2 1 3 2 1", isOrdered: true, statements: "0 1, 2 3 4, 5" },
+  ])(
+    "with the keys $keys are written as $statements (ordered: $isOrdered)",
+    async ({ keys, isOrdered, statements }) => {
+      const batch = batchOf(keys.split(" ").map((key) => new Message(`{"id":${key}}`)));
+      const { groups } = await rowsOf(["id"], isOrdered).rows.build(batch, verifySchema);
+      expect(groups.map(({ positions }) => positions.join(" ")).join(", ")).toBe(statements);
+    },
+  );
+});
+
+describe("whether an upsert by id depends on the rows of other keys", () => {
+  const table = { sql: "t", columns, uniqueKeys: [["id"]], hasIndependentRows: true };
+
+  it.each([
+    ["only the key is unique", {}, false],
+    ["a unique index includes the key", { uniqueKeys: [["id"], ["a", "id"]] }, false],
+    ["an omitted column is unique", { uniqueKeys: [["b"], ["id"]] }, false],
+    ["a written column is unique", { uniqueKeys: [["id"], ["a", "b"]] }, true],
+    ["an expression is unique", { uniqueKeys: [["id"], [""]] }, true],
+    ["the table has a trigger", { hasIndependentRows: false }, true],
+  ])("if %s", (_, properties, expected) => {
+    expect(dependsOnOtherRows({ ...table, ...properties }, ["id"], columns.slice(0, 2))).toBe(expected);
   });
 });

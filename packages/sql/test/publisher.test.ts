@@ -1,6 +1,6 @@
 import { batchOf, Message, MqbError, systemClock } from "@mqb/core/plugin";
-import { FakeClock, recordingLogger, turns } from "@mqb/testkit";
-import { expect, it, vi } from "vitest";
+import { recordingLogger } from "@mqb/testkit";
+import { expect, it } from "vitest";
 import type { PreparedInsert } from "../src/contract.ts";
 import { rowWriter } from "../src/sink/attempt.ts";
 import { ColumnRows } from "../src/sink/column-rows.ts";
@@ -29,6 +29,7 @@ function sink(...errors: (Error | undefined)[]) {
   const table = { columns: [{ name: "id", type: "text", generated: false }], key: ["id"], extra: undefined };
   const rows = new ColumnRows({
     ...table,
+    isOrdered: () => false,
     prepare: async () => insert,
     target: "t",
     warnings: new Warnings(recordingLogger(), "t"),
@@ -57,17 +58,4 @@ it.each([
     { error: BUSY },
   ]);
   expect(written).toEqual(["1"]);
-});
-
-it("delays schema reloads to bound their rate", async () => {
-  const clock = new FakeClock();
-  const load = vi.fn(async () => ({ value: {}, signature: "" }));
-  const cache = new SchemaCache(load, clock, "t");
-  const verified = cache.verify(await cache.get(signal), signal);
-  await cache.get(signal);
-  await turns(2);
-  expect(load).toHaveBeenCalledTimes(1);
-  await clock.advance(20);
-  await verified;
-  expect(load).toHaveBeenCalledTimes(2);
 });

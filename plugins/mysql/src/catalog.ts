@@ -98,15 +98,26 @@ export function nameOf(name: TableName): string {
   return qualifiedName(name, quoteName);
 }
 
+/** The server lists triggers only to a user with the TRIGGER privilege. */
 async function propertiesOf(
   session: Session,
   { schema, table }: TableName,
-): Promise<Pick<TableInfo, "hasForeignKeys" | "nonTransactionalEngine">> {
-  const where = `TABLE_SCHEMA = ${schema === undefined ? "DATABASE()" : textLiteral(schema)} AND TABLE_NAME = ${textLiteral(table)}`;
-  const foreignKey = `SELECT 1 FROM information_schema.KEY_COLUMN_USAGE WHERE ${where} AND REFERENCED_TABLE_NAME IS NOT NULL LIMIT 1`;
+): Promise<Pick<TableInfo, "hasForeignKeys" | "hasIndependentRows" | "nonTransactionalEngine">> {
+  const database = schema === undefined ? "DATABASE()" : textLiteral(schema);
+  const name = textLiteral(table);
+  const where = `TABLE_SCHEMA = ${database} AND TABLE_NAME = ${name}`;
+  const selfReference = `SELECT max(REFERENCED_TABLE_NAME = TABLE_NAME) FROM information_schema.KEY_COLUMN_USAGE WHERE ${where} AND REFERENCED_TABLE_NAME IS NOT NULL`;
+  const trigger = `SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ${database} AND EVENT_OBJECT_TABLE = ${name} LIMIT 1`;
   const engine = `SELECT ENGINE FROM information_schema.TABLES WHERE ${where} AND ENGINE IN (SELECT ENGINE FROM information_schema.ENGINES WHERE TRANSACTIONS = 'NO') LIMIT 1`;
-  const [hasKey, name] = (await session.query(`SELECT (${foreignKey}), (${engine})`)).rows[0]!;
-  return { hasForeignKeys: hasKey !== null, ...(name != null && { nonTransactionalEngine: String(name) }) };
+  const { rows } = await session.query(`SELECT (${selfReference}), (${trigger}), (${engine})`);
+
+  // `referencesItself` is NULL for a table without foreign keys.
+  const [referencesItself, hasTrigger, engineName] = rows[0]!;
+  return {
+    hasForeignKeys: referencesItself !== null,
+    hasIndependentRows: referencesItself !== "1" && hasTrigger === null,
+    nonTransactionalEngine: engineName == null ? undefined : String(engineName),
+  };
 }
 
 /**

@@ -65,12 +65,18 @@ const KEYS = `(
   )) ORDER BY i.indisprimary DESC, i.indexrelid)
   FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique AND i.indpred IS NULL AND i.indisvalid)`;
 
+/** See `TableInfo.hasIndependentRows`. The internal triggers implement foreign keys. */
+const HAS_INDEPENDENT_ROWS = `NOT relhasrules
+  AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal)
+  AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND (confrelid = c.oid OR contype = 'x'))
+  AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indpred IS NOT NULL)`;
+
 /** The server rejects ON CONFLICT even if the rule is disabled. */
 const FEATURES = namedTable(`${KEYS},
   EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
-  ${COPIES_AS_INSERTS}`);
+  ${COPIES_AS_INSERTS}, ${HAS_INDEPENDENT_ROWS}`);
 
 /**
  * Describes a table or view. Tries the exact name first, and then its lowercase form. A name without a schema is
@@ -83,15 +89,29 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
 
   const [isExact, keyList, ...flags] = row;
   const sql = candidates[isExact === "t" ? 0 : 1];
-  const [hasForeignKeys = false, isInherited, rejectsUpserts = false, copiesAsInserts = false] = flags.map(
-    (value) => value === "t",
-  );
+  const [
+    hasForeignKeys = false,
+    isInherited,
+    rejectsUpserts = false,
+    copiesAsInserts = false,
+    hasIndependentRows = false,
+  ] = flags.map((value) => value === "t");
   const keys = JSON.parse(keyList ?? "[]") as [isPrimary: boolean, columns: string[]][];
   const uniqueKeys = keys.map(([, names]) => names);
   const primaryKey = keys.find(([isPrimary]) => isPrimary)?.[1] ?? [];
   const ownRows = isInherited ? `ONLY ${sql}` : undefined;
   const columns = await tableColumns(client, sql);
-  return { sql, hasForeignKeys, ownRows, rejectsUpserts, copiesAsInserts, columns, uniqueKeys, primaryKey };
+  return {
+    sql,
+    hasForeignKeys,
+    hasIndependentRows,
+    ownRows,
+    rejectsUpserts,
+    copiesAsInserts,
+    columns,
+    uniqueKeys,
+    primaryKey,
+  };
 }
 
 /** @param table The quoted name. */

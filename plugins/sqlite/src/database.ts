@@ -148,7 +148,17 @@ function describeTable(session: Access, table: TableName): TableInfo | undefined
     primary.length > 0 ? [primary, ...unique.filter((key) => !isDeepStrictEqual(key, primary))] : unique;
   const hasForeignKeys =
     session.prepare("SELECT 1 FROM pragma_foreign_key_list(?, ?)").all(table.table, schema ?? "main").length > 0;
-  return { sql: qualifiedName(table), columns, uniqueKeys, primaryKey: primary, hasForeignKeys };
+  const hasIndependentRows = !relatesRows(session, table);
+  return { sql: qualifiedName(table), columns, uniqueKeys, primaryKey: primary, hasForeignKeys, hasIndependentRows };
+}
+
+/** Whether a table has a trigger, a foreign key to itself or a partial unique index. */
+function relatesRows(session: Access, { schema = "main", table }: TableName): boolean {
+  const query = `
+    SELECT 1 FROM ${quoteIdentifier(schema)}.sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE
+    UNION ALL SELECT 1 FROM pragma_foreign_key_list(?, ?) WHERE "table" = ? COLLATE NOCASE
+    UNION ALL SELECT 1 FROM pragma_index_list(?, ?) WHERE "unique" = 1 AND partial = 1`;
+  return session.prepare(query).all(table, table, schema, table, table, schema).length > 0;
 }
 
 function coercionOf(type: string): Coercion | undefined {

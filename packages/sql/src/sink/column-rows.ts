@@ -1,8 +1,9 @@
 import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, BulkWriter, ColumnInfo, PreparedInsert } from "../contract.ts";
+import type { Bound, ColumnInfo, PreparedInsert } from "../contract.ts";
 import { errors } from "../errors.ts";
 import type { Mapping } from "./column-map.ts";
+import { Groups, type PendingGroup, type Statement, unambiguousKeys } from "./groups.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
 import {
   type BulkGroup,
@@ -22,64 +23,9 @@ export interface ColumnSetup extends RecordSetup {
   readonly prepare: (columns: readonly ColumnInfo[]) => Promise<PreparedInsert>;
   /** The table's name, for messages. */
   readonly target: string;
-  /** A row must not share a statement with earlier rows if a row with other fields is between them. */
-  readonly keepsOrder?: boolean;
+  /** Whether a row with these columns must keep its place among the rows of other keys. */
+  readonly isOrdered: (columns: readonly ColumnInfo[]) => boolean;
 }
-
-/** The rows of one statement, in `writer` if the insert has one, and otherwise in `rows`. */
-interface PendingGroup {
-  readonly insert: PreparedInsert;
-  readonly positions: number[];
-  readonly rows: Bound[][];
-  readonly writer: BulkWriter | undefined;
-  /** Whether the first record needed no renaming or conversion. */
-  readonly isVerbatim: boolean;
-}
-
-/** Assigns the rows of one batch to statements. `all` is in the order of writing, and rows can join only `open` groups. */
-class Groups {
-  readonly all: PendingGroup[] = [];
-  private readonly open = new Map<PreparedInsert, PendingGroup>();
-  /** The keys in the open groups. */
-  private readonly keys = new Set<string>();
-  private readonly keepsOrder: boolean;
-  private readonly canonicalKey: RegExp;
-  /** The database may regard two different `keys` as equal, such as `1` and `"1"`, so no row may overtake another. */
-  private hasAmbiguousKey = false;
-
-  constructor(keepsOrder: boolean, canonicalKey: RegExp) {
-    this.keepsOrder = keepsOrder;
-    this.canonicalKey = canonicalKey;
-  }
-
-  /** Returns the group for the next row. A repeated key starts a new statement, so that the later row wins. */
-  join(insert: PreparedInsert, isVerbatim: boolean, key: string | undefined): PendingGroup {
-    let group = this.open.get(insert);
-    const canJoin = group ? !group.writer?.record || group.isVerbatim === isVerbatim : !this.keepsOrder;
-    const isAmbiguous = key !== undefined && !this.canonicalKey.test(key);
-    const mayOvertake = group !== undefined && group !== this.all.at(-1) && (isAmbiguous || this.hasAmbiguousKey);
-    if (!canJoin || mayOvertake || (key !== undefined && this.keys.has(key))) {
-      this.open.clear();
-      this.keys.clear();
-      this.hasAmbiguousKey = false;
-      group = undefined;
-    }
-    if (key !== undefined) this.keys.add(key);
-    this.hasAmbiguousKey ||= isAmbiguous;
-    if (group) return group;
-    group = { insert, positions: [], rows: [], writer: insert.bulk?.(), isVerbatim };
-    this.open.set(insert, group);
-    this.all.push(group);
-    return group;
-  }
-}
-
-/** By column type, JSON values that differ in every database and collation if their text differs. */
-const CANONICAL_VALUES: ReadonlyMap<unknown, string> = new Map([
-  ["integer", "(?:0|-?[1-9]\\d*)"],
-  ["string", '"[a-z\\d_.@-]*"'],
-  ["uuid", '"[a-f\\d]{8}(?:-[a-f\\d]{4}){3}-[a-f\\d]{12}"'],
-]);
 
 /** The maximum number of cached prepared statements. */
 const MAX_PREPARED = 200;
@@ -88,34 +34,35 @@ const MAX_PREPARED = 200;
 export class ColumnRows implements RowBuilder {
   private readonly setup: ColumnSetup;
   private readonly records: RecordReader;
-  private readonly canonicalKey: RegExp;
+  private readonly unambiguousKeys: RegExp;
   private readonly encoded = new EncodedRow();
-  private readonly prepared = new Map<string, PreparedInsert>();
+  private readonly prepared = new Map<string, Statement>();
   /** A faster lookup of the same statements. */
-  private inserts = new WeakMap<Mapping, PreparedInsert>();
+  private statements = new WeakMap<Mapping, Statement>();
 
   constructor(setup: ColumnSetup) {
     this.setup = setup;
     this.records = new RecordReader(setup);
-    const kinds = setup.key.map((name) => setup.columns.find((column) => column.name === name)?.neutral?.kind);
-    this.canonicalKey = new RegExp(`^${kinds.map((kind) => CANONICAL_VALUES.get(kind) ?? "(?!)").join()}$`);
+    this.unambiguousKeys = unambiguousKeys(
+      setup.key.map((name) => setup.columns.find((column) => column.name === name)),
+    );
   }
 
   async build(batch: MessageBatch, verifySchema: () => Promise<void>): Promise<Rows> {
     const isText = isSlabUtf8(batch.unsafeSlab);
     const failed = new Map<number, unknown>();
-    const groups = new Groups(this.setup.keepsOrder === true, this.canonicalKey);
+    const groups = new Groups(this.unambiguousKeys);
     for (let i = 0; i < batch.length; i++) {
       try {
         let mapping = this.read(batch, i, isText);
-        let insert = this.cachedInsert(mapping);
-        if (!insert || !this.records.isVerified(mapping)) {
+        let statement = this.cachedStatement(mapping);
+        if (!statement || !this.records.isVerified(mapping)) {
           await this.records.verify(mapping, verifySchema);
-          insert ??= await this.prepare(mapping);
+          statement ??= await this.prepare(mapping);
           // A concurrent batch may have used the reader.
           mapping = this.read(batch, i, isText);
         }
-        this.add(groups, insert, mapping, batch, i);
+        this.add(groups, statement, mapping, batch, i);
       } catch (error) {
         failed.set(i, error);
       }
@@ -124,10 +71,11 @@ export class ColumnRows implements RowBuilder {
   }
 
   /** Adds the current record to its group. If it throws, no group has changed. */
-  private add(groups: Groups, insert: PreparedInsert, mapping: Mapping, batch: MessageBatch, index: number): void {
+  private add(groups: Groups, statement: Statement, mapping: Mapping, batch: MessageBatch, index: number): void {
+    const { insert } = statement;
     const row = insert.bulk ? undefined : this.row(insert, mapping);
     const isVerbatim = mapping.isExact && this.records.isVerbatim;
-    const { positions, rows, writer } = groups.join(insert, isVerbatim, this.keyOf(mapping));
+    const { positions, rows, writer } = groups.join(statement, isVerbatim, this.keyOf(mapping));
     positions.push(index);
     if (!writer) rows.push(row!);
     else if (isVerbatim && writer.record) {
@@ -153,22 +101,22 @@ export class ColumnRows implements RowBuilder {
     throw commonErrors.REJECTED({ target, reason: "no field of the payload has a column" }, { hint });
   }
 
-  private cachedInsert(mapping: Mapping): PreparedInsert | undefined {
-    let insert = this.inserts.get(mapping);
-    if (insert) return insert;
-    insert = this.prepared.get(nameOf(mapping.columns));
-    if (insert) this.inserts.set(mapping, insert);
-    return insert;
+  private cachedStatement(mapping: Mapping): Statement | undefined {
+    let statement = this.statements.get(mapping);
+    if (statement) return statement;
+    statement = this.prepared.get(nameOf(mapping.columns));
+    if (statement) this.statements.set(mapping, statement);
+    return statement;
   }
 
-  private async prepare({ columns }: Mapping): Promise<PreparedInsert> {
-    const insert = await this.setup.prepare(columns);
+  private async prepare({ columns }: Mapping): Promise<Statement> {
+    const statement = { insert: await this.setup.prepare(columns), isOrdered: this.setup.isOrdered(columns) };
     if (this.prepared.size >= MAX_PREPARED) {
       this.prepared.clear();
-      this.inserts = new WeakMap();
+      this.statements = new WeakMap();
     }
-    this.prepared.set(nameOf(columns), insert);
-    return insert;
+    this.prepared.set(nameOf(columns), statement);
+    return statement;
   }
 
   private row({ encoders }: PreparedInsert, mapping: Mapping): Bound[] {

@@ -24,6 +24,7 @@ import { ChangeWriter, hasChangeEvents } from "./changes/writer.ts";
 import { ColumnMap } from "./column-map.ts";
 import { ColumnRows } from "./column-rows.ts";
 import type { FieldTypes } from "./convert.ts";
+import { dependsOnOtherRows } from "./groups.ts";
 import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
 import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
@@ -276,9 +277,11 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, skipsDuplicates, copy });
   const conversions = conversionsOf(config, sink.dialect);
   const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
-  // An upsert can be repeated, so it does no harm if it overtakes a row that then fails.
-  const keepsOrder = context.stopsAtFailure === true && key.length === 0;
-  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, keepsOrder }));
+  // An insert must not overtake a row that stops the route, or the duplicate that it should yield to. An upsert can be
+  // repeated, so it does no harm if it overtakes a row that then fails.
+  const isOrdered = (used: readonly ColumnInfo[]): boolean =>
+    key.length === 0 ? context.stopsAtFailure === true || skipsDuplicates : dependsOnOtherRows(info, key, used);
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
   if (sink.mode !== "apply") {
     if (!mayPipe) return writeRows;

@@ -1,10 +1,7 @@
-import { type Clock, sleep } from "@mqb/sdk";
+import type { Clock } from "@mqb/sdk";
 import { errors } from "../errors.ts";
 import type { TableName } from "../table-name.ts";
 import { MAX_SCHEMA_AGE_MS, type TableVersions } from "./table-versions.ts";
-
-/** Bounds the catalog queries that a stream of invalid messages can cause. */
-const MIN_RELOAD_INTERVAL_MS = 20;
 
 /** A value derived from the database schema. */
 export interface Loaded<T> {
@@ -57,8 +54,6 @@ export class SchemaCache<T> {
   async verify(value: T, signal: AbortSignal): Promise<void> {
     // A load in flight may have read the catalog before the migration.
     await this.loading;
-    const remaining = this.loadedAt + MIN_RELOAD_INTERVAL_MS - this.clock.monotonic();
-    if (remaining > 0) await sleep(this.clock, remaining, signal);
     if ((await this.reload(signal)) !== value) throw errors.SCHEMA_CHANGED({ target: this.target });
   }
 

@@ -1,0 +1,215 @@
+// node bench/orders.mjs [--orders N]: the README's route from Kafka to PostgreSQL, and a route from Kafka to Kafka,
+// against a hand-written program. See compare.mjs for the other options.
+import { createHash, randomUUID } from "node:crypto";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import adapter, { kafka } from "./brokers/kafka.mjs";
+import { compare, parseFlags, print } from "./compare.mjs";
+import { here, MQ_BRIDGE, scratchFolder } from "./paths.mjs";
+import { withClient } from "./postgres.mjs";
+import { routeCommand, start } from "./process.mjs";
+
+const BATCH_SIZE = 1024;
+const PARTITIONS = 3;
+const POLL_INTERVAL_MS = 20;
+const READ_TIMEOUT_MS = 60_000;
+/** A repeated id is one of this many latest ones. */
+const RECENT_IDS = 50;
+const FILTER = "status == 'paid'";
+const TABLE = `CREATE TABLE orders (
+  id bigint PRIMARY KEY, customer text, status text, quantity integer, total numeric(12, 2), created_at timestamptz, note text)`;
+
+const flags = parseFlags({ orders: { type: "string", default: "300000" } });
+const count = Number(flags.orders);
+const folder = scratchFolder();
+const config = join(folder, "mqb.yaml");
+const deadLetters = join(folder, "rejected.jsonl");
+
+const JOBS = [
+  { title: "Kafka → PostgreSQL, new ids", run: toTable, ratio: 1 },
+  { title: "Kafka → PostgreSQL, every tenth id repeats", run: toTable, ratio: 0.8, repeatsEvery: 10 },
+  { title: "Kafka → PostgreSQL, 1 in 1,000 is invalid", run: toTable, ratio: 0.8, invalidEvery: 1000 },
+  { title: "Kafka → filter and edit → Kafka", run: toTopic, ratio: 1 },
+];
+
+/** The last order of each partition is always new, paid and valid, so that its row marks the end of a run. */
+function orderAt(index, { repeatsEvery, invalidEvery }) {
+  const isLast = index >= count - PARTITIONS;
+  const repeats = !isLast && index > RECENT_IDS && index % repeatsEvery === 0;
+  const isInvalid = !isLast && index % invalidEvery === 500;
+  return {
+    id: repeats ? index - 1 - ((index * 7919) % (RECENT_IDS - 1)) : index,
+    customer: `customer-${index % 5000}`,
+    status: !isLast && index % 7 === 3 ? "open" : "paid",
+    quantity: isInvalid ? "several" : (index % 9) + 1,
+    total: ((index * 37) % 100_000) / 100,
+    created_at: new Date(Date.UTC(2026, 0, 1) + index * 1000).toISOString(),
+    note: `order ${index}, to be left at the door`,
+  };
+}
+
+/** The versions of an id share a partition, so every tool must end with the same one. */
+async function fill(topic, orders) {
+  const producer = kafka.producer();
+  await producer.connect();
+  for (let sent = 0; sent < orders.length; sent += BATCH_SIZE) {
+    const messages = orders.slice(sent, sent + BATCH_SIZE).map((order) => ({
+      key: String(order.id),
+      partition: order.id % PARTITIONS,
+      value: JSON.stringify(order),
+    }));
+    await producer.send({ topic, messages });
+  }
+  await producer.disconnect();
+}
+
+/** Runs a command until `isDone`, and then lets it finish its last batch. */
+async function runUntil(argv, isDone) {
+  const program = start(argv, { cwd: folder });
+  while (!(await isDone())) {
+    program.assertRunning();
+    await sleep(POLL_INTERVAL_MS);
+  }
+  const usage = program.usage();
+  await program.kill("SIGTERM");
+  return usage;
+}
+
+function byHand(job) {
+  return [process.execPath, here("orders-by-hand.mjs"), JSON.stringify(job)];
+}
+
+/** Returns a function that throws unless it always gets the same result. */
+function sameResults(title) {
+  let first;
+  return (tool, result) => {
+    first ??= { tool, result };
+    if (result !== first.result)
+      throw new Error(`${title}: ${tool} wrote ${result}, but ${first.tool} ${first.result}`);
+  };
+}
+
+function toTable({ title, source: { url, topic }, orders }) {
+  const check = sameResults(title);
+  const invalid = orders.filter(({ status, quantity }) => status === "paid" && typeof quantity === "string").length;
+
+  const measure = (tool, commandFor) =>
+    withClient(async (database, client) => {
+      const valueOf = async (text) => (await client.query({ text, rowMode: "array" })).rows[0][0];
+      await client.query(TABLE);
+
+      const lastRows = `SELECT count(*) = ${PARTITIONS} FROM orders WHERE id >= ${count - PARTITIONS}`;
+      const usage = await runUntil(commandFor(database), () => valueOf(lastRows));
+      check(
+        tool,
+        await valueOf("SELECT count(*) || ' rows ' || md5(string_agg(o::text, '' ORDER BY id)) FROM orders o"),
+      );
+      return usage;
+    });
+
+  return {
+    async mqb(cli) {
+      rmSync(deadLetters, { force: true });
+      const usage = await measure("mqb", (database) =>
+        routeCommand(cli, config, "paid_orders", {
+          from: `kafka://${url}/${topic}?group_id=${randomUUID()}`,
+          steps: [{ filter: FILTER }],
+          to: { uri: database, table: "orders", key: "id" },
+          dead_letter: deadLetters,
+        }),
+      );
+
+      const rejected = existsSync(deadLetters) ? readFileSync(deadLetters, "utf8").split("\n").length - 1 : 0;
+      if (rejected !== invalid) throw new Error(`${title}: mqb wrote ${rejected} dead letters instead of ${invalid}`);
+      return usage;
+    },
+    "by hand": () => measure("by hand", (database) => byHand({ topic, database })),
+  };
+}
+
+/** Returns a checksum of a topic's records that depends neither on their order nor on the order of their fields. */
+async function checksumOf(topic, expected) {
+  const records = [];
+  const consumer = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 100 });
+  await consumer.connect();
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({
+    async eachBatch({ batch }) {
+      for (const { value } of batch.messages) records.push(JSON.stringify(Object.entries(JSON.parse(value)).sort()));
+    },
+  });
+  const deadline = Date.now() + READ_TIMEOUT_MS;
+  while (records.length < expected && Date.now() < deadline) await sleep(POLL_INTERVAL_MS);
+  await consumer.disconnect();
+  return `${records.length} records ${createHash("md5").update(records.sort().join()).digest("hex")}`;
+}
+
+function toTopic({ title, source: { url, topic }, orders }) {
+  const check = sameResults(title);
+  const paid = orders.filter(({ status }) => status === "paid").length;
+
+  const measure = async (tool, commandFor) => {
+    const target = `bench-${randomUUID()}`;
+    await adapter.create(target);
+    const admin = kafka.admin();
+    await admin.connect();
+    const written = async () =>
+      (await admin.fetchTopicOffsets(target)).reduce((sum, { high }) => sum + Number(high), 0);
+
+    try {
+      const usage = await runUntil(commandFor(target), async () => (await written()) >= paid);
+      check(tool, await checksumOf(target, await written()));
+      return usage;
+    } finally {
+      await admin.disconnect();
+      await adapter.remove(target);
+    }
+  };
+
+  // mq-bridge has no `edit`, so its mapping lists the fields that remain.
+  const { note: _, ...kept } = orders[0];
+  const mapping = Object.fromEntries(Object.keys(kept).map((field) => [field, `$.${field}`]));
+  // Only mq-bridge compresses by default.
+  const producer_options = [["compression.type", "none"]];
+  const mqBridge = (concurrency) => () =>
+    measure("mq-bridge", (target) =>
+      routeCommand(MQ_BRIDGE, config, "paid_orders", {
+        input: { kafka: { url, topic, group_id: randomUUID() }, middlewares: [{ filter: FILTER }] },
+        output: { kafka: { url, topic: target, producer_options }, middlewares: [{ transform: { mapping } }] },
+        batch_size: BATCH_SIZE,
+        concurrency,
+      }),
+    );
+
+  return {
+    mqb: (cli) =>
+      measure("mqb", (target) =>
+        routeCommand(cli, config, "paid_orders", {
+          from: `kafka://${url}/${topic}?group_id=${randomUUID()}`,
+          steps: [{ filter: FILTER }, { edit: { remove: "note" } }],
+          to: `kafka://${url}/${target}`,
+        }),
+      ),
+    "by hand": () => measure("by hand", (target) => byHand({ topic, target })),
+    "mq-bridge 1": mqBridge(1),
+    "mq-bridge 4": mqBridge(4),
+  };
+}
+
+async function runJob({ title, run, ratio, ...traffic }) {
+  const topic = `bench-${randomUUID()}`;
+  const { input } = await adapter.create(topic);
+  try {
+    const orders = Array.from({ length: count }, (_, index) => orderAt(index, traffic));
+    await fill(topic, orders);
+    const tools = run({ title, source: input.kafka, orders });
+    return await compare({ title, count, target: { tool: "by hand", ratio, mebibytes: 250 }, tools }, flags);
+  } finally {
+    await adapter.remove(topic);
+  }
+}
+
+const comparisons = [];
+for (const job of JOBS.filter(({ title }) => flags.match.test(title))) comparisons.push(await runJob(job));
+print(comparisons, flags);
