@@ -47,6 +47,7 @@ results.jobs = section(["postgres"], "jobs.mjs", runs, `--rows=${flags.rows}`);
 results.parquet = section([], "parquet.mjs", runs, `--rows=${Math.ceil(flags.rows / 2)}`);
 results.mirror = section(["postgres"], "mirror.mjs", runs);
 results.outbox = section(["postgres"], "outbox.mjs", runs);
+results.orders = section(["kafka", "postgres"], "orders.mjs", runs);
 results.handler = section(["kafka"], "handler.mjs", runs);
 results.http = section([], "http.mjs", runs);
 results.latency = section(["kafka", "nats", "postgres"], "latency.mjs", runs);
