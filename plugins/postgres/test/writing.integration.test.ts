@@ -165,7 +165,7 @@ it.each(modes)("errors for rejected rows contain no values: %s", async (name, op
   const fields = [
     '"mail":"geheim@example.com"',
     '"mail":"geheim@example.com"',
-    '"n":"geheim"',
+    '"n":"1 geheim"',
     '"other":"geheim"',
     '"d":"2024-13-geheim"',
     '"short":"geheimgeheim"',

@@ -167,9 +167,7 @@ export class RecordReader {
       const field = this.members.shape.names[mapping.members[index]!];
       if (field === undefined) return [];
       const convert = types && converterFor(field, column, types);
-      // The server rejects a fraction for an integer itself.
-      const mayChange = column.coercion?.type === "integer" ? types?.isLenient === true : column.coercion !== undefined;
-      const isCoerced = mayChange && !(types && isFullyChecked(field, column, types));
+      const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
       const source = types?.described.get(field)?.type;
       const conversion = this.setup.conversions?.(column, source);
       const holdsJsonText = source?.kind === "json" && column.neutral?.kind === "string";

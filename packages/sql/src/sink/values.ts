@@ -96,6 +96,14 @@ function losesPrecision(column: ColumnInfo, reason: string, context: ValueContex
   context.rounded(column);
 }
 
+/** Rejects text that does not begin like a number. The server would too, but the batch would then be halved to find the row. */
+function checkNumber(column: string, text: string): void {
+  if (/^\s*[+-]?(?:\.?\d|nan|inf)/i.test(text)) return;
+  throw rejected(`column ${column} cannot store the value: it is not a number`, {
+    hint: "correct the value, or change the column to text",
+  });
+}
+
 function checkScale(column: ColumnInfo, scale: number, text: string, context: ValueContext): undefined {
   if (digitsOf(text).scale > scale) losesPrecision(column, `it has more than ${scale} decimal places`, context);
   return undefined;
@@ -149,11 +157,13 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
   const { coercion, name } = column;
   switch (coercion?.type) {
     case "integer":
+      checkNumber(name, text);
       return context.isLenient && kind === FieldKind.number ? roundToInteger(column, text, context) : undefined;
     case "decimal":
+      if (coercion.moneyPoint) return adaptMoney(column, coercion.moneyPoint, coercion.scale, kind, text, context);
+      checkNumber(name, text);
       // MySQL's encoder takes no fraction for an integer.
       if (context.isLenient && column.neutral?.kind === "integer") return roundToInteger(column, text, context);
-      if (coercion.moneyPoint) return adaptMoney(column, coercion.moneyPoint, coercion.scale, kind, text, context);
       return checkScale(column, coercion.scale, text, context);
     case "float32":
     case "float64":

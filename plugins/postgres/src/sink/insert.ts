@@ -24,7 +24,7 @@ import {
   tokenEncoder,
   withoutQuotes,
 } from "../convert.ts";
-import { RecordRows, TextRows, type TextStatement } from "./text-rows.ts";
+import { columnArrays, RecordRows, TextRows, type TextStatement } from "./text-rows.ts";
 import { unnested } from "./unnest.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
@@ -167,6 +167,8 @@ function textInsert(statement: TextStatement): PreparedInsert {
     encoders: statement.encoders,
     bulk: () => new TextRows(statement),
     execute(rows, signal) {
+      if (statement.form === "arrays") return statement.run(columnArrays(statement, rows), signal, rows.length);
+
       const writer = new TextRows(statement);
       for (const row of rows) for (let value = 0; value < row.length; value++) writer.bound(value, row[value]);
       return writer.execute(signal);

@@ -113,6 +113,14 @@ export class RecordRows extends TextRows {
   }
 }
 
+/** Returns encoded rows in the form `arrays`. Joining strings is several times faster than appending each to a buffer. */
+export function columnArrays({ encoders }: TextStatement, rows: readonly (readonly Bound[])[]): Buffer[] {
+  return encoders.map((_, value) => {
+    const elements = rows.map((row) => element(row[value] as string | null | undefined));
+    return Buffer.from(`${elements.join(",")},`);
+  });
+}
+
 /** Like `copyVerbatim` for a COPY field, but also accepts the common escapes: COPY has them too, or needs none. */
 function copyEscaped(out: GrowingBuffer, from: Buffer, start: number, end: number): boolean {
   const bytes = out.reserve(end - start);
