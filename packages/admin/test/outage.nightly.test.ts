@@ -32,7 +32,7 @@ routes:
 
   shop-mirror:
     input:
-      postgres_cdc: { url: "\${SHOP_URL}", tables: "*", slot_name: "\${SLOT}" }
+      postgres_cdc: { url: "\${SHOP_URL}", tables: "*", slot_name: "\${SLOT}", checkpoint_store: position.json }
     output:
       sqlx: { url: "\${MIRROR_URL}", auto_create_table: true }
 `;

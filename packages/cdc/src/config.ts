@@ -1,6 +1,6 @@
 import type { InputCapabilities } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
+import { EMPTY_TARGET_ON_RECOPY, MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import {
   changeCapabilities,
   type Dialect,
@@ -23,6 +23,7 @@ export interface CaptureConfig {
   readonly consume?: ConsumeMode | null | undefined;
   readonly tables?: string | readonly string[] | null | undefined;
   readonly refresh_interval_ms?: number | null | undefined;
+  readonly empty_target_on_recopy?: boolean | null | undefined;
   readonly source_metadata?: boolean | null | undefined;
   readonly old_values?: boolean | null | undefined;
   readonly id_hash?: IdHash | null | undefined;
@@ -34,6 +35,7 @@ export const captureOptions = {
     default: DEFAULT_REFRESH_INTERVAL_MS,
     description: "How often `consume: mirror` looks for new and altered tables.",
   }),
+  empty_target_on_recopy: z.boolean().nullish().meta({ default: false, description: EMPTY_TARGET_ON_RECOPY }),
   id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
     default: "fnv1a",
     description: "The hash function for message ids.",

@@ -23,7 +23,7 @@ export function captureCopy(config: RawConfig, request: CopyRequest, effect: str
       hint: "add consume=snapshot to read the current rows",
     });
   const isStream = consume === "capture_new";
-  const repeatsRows = !isStream && config["checkpoint_store"] == null;
+  const repeatsRows = consume === "capture_all" && config["checkpoint_store"] == null;
   return {
     config,
     starts: isStream

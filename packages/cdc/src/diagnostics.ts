@@ -29,7 +29,8 @@ export class OptionReport<Config extends CaptureConfig> {
   /** Notes the options that the value of `consume` ignores. `streamOptions` are those that a snapshot does not use. */
   unused(streamOptions: readonly (keyof Config & string)[]): void {
     const consume = consumeOf(this.config);
-    const fields: (keyof Config & string)[] = consume === "mirror" ? [] : ["refresh_interval_ms"];
+    const fields: (keyof Config & string)[] =
+      consume === "mirror" ? [] : ["refresh_interval_ms", "empty_target_on_recopy"];
     if (consume === "snapshot") fields.push(...streamOptions);
     for (const field of fields)
       if (this.config[field]) this.noEffect(field, `\`${field}\` has no effect with consume: ${consume}`);

@@ -12,9 +12,9 @@ import {
   once,
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import type {} from "@mqb/sdk/unstable";
+import { checkRecopy } from "@mqb/sdk/unstable";
 import { compareTables, sourceTableName } from "@mqb/sql/unstable";
-import { DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
+import { type CaptureConfig, DEFAULT_REFRESH_INTERVAL_MS } from "./config.ts";
 import { cdcErrors } from "./errors.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
 import { type MirrorContext, MirrorCopy } from "./mirror-copy.ts";
@@ -49,7 +49,7 @@ interface MirrorSetup {
   readonly origin: string;
   readonly source: MirrorSource;
   readonly state: MirrorState;
-  readonly refreshIntervalMs: number | null | undefined;
+  readonly config: CaptureConfig;
   readonly context: MirrorContext;
 }
 
@@ -323,7 +323,7 @@ export class MirrorConsumer implements Consumer {
     if (!source.isSnapshotWaiting) return void this.switchTo(() => this.refresh().then(() => this.copyPending()));
     const { pending } = this;
     this.isPreparing = true;
-    source.beginSnapshot(pending).then(
+    this.beginSnapshot(pending).then(
       async (reader) => {
         if (this.failure) return await reader.close();
         this.copy = new MirrorCopy(reader, pending, state, context);
@@ -341,11 +341,20 @@ export class MirrorConsumer implements Consumer {
   }
 
   private async copyPending(): Promise<void> {
-    const { source, state, context } = this.setup;
+    const { state, context } = this.setup;
     const { pending } = this;
     if (pending.length === 0) return this.openStream();
-    this.copy = new MirrorCopy(await source.beginSnapshot(pending), pending, state, context);
+    this.copy = new MirrorCopy(await this.beginSnapshot(pending), pending, state, context);
     await this.copyNextTable();
+  }
+
+  /** Rejects if a table may not be copied again. The state already has the reason, so a restart fails in the same way. */
+  private async beginSnapshot(tables: readonly MirrorTable[]): Promise<SnapshotReader> {
+    const { source, state, config, context } = this.setup;
+    for (const table of tables.filter((candidate) => state.wasCopied(candidate)))
+      checkRecopy(config, context, { table: sourceTableName(table), reason: state.reason(table) });
+
+    return await source.beginSnapshot(tables);
   }
 
   private async copyNextTable(): Promise<void> {
@@ -400,10 +409,10 @@ export class MirrorConsumer implements Consumer {
 
   private scheduleRefresh(atMostMs = Infinity): void {
     if (!this.isStreaming) return;
-    const { context, refreshIntervalMs } = this.setup;
+    const { context, config } = this.setup;
     this.cancelRefresh();
     this.cancelRefresh = context.clock.timer(
-      Math.min(atMostMs, refreshIntervalMs ?? DEFAULT_REFRESH_INTERVAL_MS),
+      Math.min(atMostMs, config.refresh_interval_ms ?? DEFAULT_REFRESH_INTERVAL_MS),
       () => void this.refreshWhileStreaming().then(() => this.scheduleRefresh()),
     );
   }

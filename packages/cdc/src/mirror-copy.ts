@@ -6,7 +6,7 @@ import { CopyPartition } from "./partition.ts";
 import { mirrorTargets } from "./sink/attach.ts";
 import { SnapshotConsumer, type SnapshotReader } from "./snapshot-consumer.ts";
 
-export type MirrorContext = Pick<OpenContext, "clock" | "acks" | "log" | "local" | "route">;
+export type MirrorContext = Pick<OpenContext, "clock" | "acks" | "log" | "local" | "route" | "routeOutput">;
 
 const LOCK_POLL_MS = 250;
 
@@ -105,7 +105,7 @@ export class MirrorCopy {
     // Rows from two snapshots could not be reconciled with one stream.
     const truncate = !isFirst;
     for (const target of mirrorTargets(context)) await target.beginCopy(name, isFirst);
-    state.invalidate(table, "its copy was interrupted");
+    state.start(table);
     await state.save();
     const consumer = new SnapshotConsumer({
       reader: {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { Mutex, type Session, sessionKey } from "@mqb/sdk";
+import { Mutex } from "@mqb/sdk";
 import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import type { ChangeCheckpoint } from "./checkpoint.ts";
 
@@ -51,7 +51,10 @@ interface Document {
   readonly tables: readonly (Omit<Entry, "position"> & { readonly name: string; readonly position?: string })[];
 }
 
-const SESSION_KEY = sessionKey<Document>("mirror tables");
+type Store = Pick<ChangeCheckpoint, "readDocument" | "writeDocument">;
+
+/** The reason of a table until its first copy is complete. An interrupted later copy keeps the reason for that copy. */
+const FIRST_COPY_INTERRUPTED = "its copy was interrupted";
 
 /** Records which tables a mirror has copied, and at which log position. */
 export class MirrorState {
@@ -62,20 +65,13 @@ export class MirrorState {
   private readonly entries = new Map<string, Entry>();
   /** Tables that are stored as incomplete until the stream confirms this position. */
   private readonly unreplayable = new Map<string, bigint>();
-  private readonly checkpoint: ChangeCheckpoint | undefined;
-  private readonly session: Session;
+  private readonly checkpoint: Store;
   private readonly server: string;
   private isDirty = true;
   private readonly writes = new Mutex();
 
-  private constructor(
-    checkpoint: ChangeCheckpoint | undefined,
-    session: Session,
-    server: string,
-    stored: Document | undefined,
-  ) {
+  private constructor(checkpoint: Store, server: string, stored: Document | undefined) {
     this.checkpoint = checkpoint;
-    this.session = session;
     this.server = server;
     this.isNew = !stored;
     // Positions of another server, or of another timeline, cannot be compared with the current ones.
@@ -87,9 +83,8 @@ export class MirrorState {
       });
   }
 
-  static async load(checkpoint: ChangeCheckpoint | undefined, session: Session, server: string): Promise<MirrorState> {
-    const stored = checkpoint ? await checkpoint.readDocument<Document>("tables") : session.get(SESSION_KEY);
-    return new MirrorState(checkpoint, session, server, stored);
+  static async load(checkpoint: Store, server: string): Promise<MirrorState> {
+    return new MirrorState(checkpoint, server, await checkpoint.readDocument<Document>("tables"));
   }
 
   /** The position of the most recent copy. */
@@ -102,6 +97,11 @@ export class MirrorState {
   /** Whether the target may contain rows from an earlier copy. */
   wasStarted(table: SourceTable): boolean {
     return this.entries.has(sourceTableName(table));
+  }
+
+  /** Whether the target may have had a complete copy, which readers rely on. */
+  wasCopied(table: SourceTable): boolean {
+    return this.wasStarted(table) && this.reason(table) !== FIRST_COPY_INTERRUPTED;
   }
 
   isComplete(table: SourceTable): boolean {
@@ -144,6 +144,11 @@ export class MirrorState {
 
   invalidateAll(reason?: string): void {
     for (const name of this.entries.keys()) this.invalidateNamed(name, reason);
+  }
+
+  /** Records that a copy begins, so that a restart discards its rows. */
+  start(table: SourceTable): void {
+    this.invalidate(table, FIRST_COPY_INTERRUPTED);
   }
 
   complete(table: MirrorTable, position: bigint, upperBound?: bigint): void {
@@ -203,9 +208,8 @@ export class MirrorState {
         ...(position !== undefined && !this.unreplayable.has(name) && { position: String(position) }),
       }));
       const document: Document = { server: this.server, tables };
-      this.session.set(SESSION_KEY, document);
       try {
-        await this.checkpoint?.writeDocument("tables", document);
+        await this.checkpoint.writeDocument("tables", document);
       } catch (error) {
         this.isDirty = true;
         throw error;

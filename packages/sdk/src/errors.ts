@@ -78,7 +78,7 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
   }),
 });
 
-/** Errors thrown by `readChangeEvent` and `changeToApply`. */
+/** Errors thrown by `readChangeEvent`, `changeToApply` and mirrors. */
 export const changeErrors = defineErrors("MQB_CHANGE", {
   INVALID: errorRow<{ key: string; expected: string }>({
     kind: "permanent",
@@ -89,6 +89,12 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
     kind: "permanent",
     message: () => "the message is a change event, but the input is not a change stream and apply_changes is not set",
     hint: "set apply_changes: true on the output if every sender may delete data, or apply_changes: false to append events",
+  }),
+  RECOPY: errorRow<{ table: string; reason: string }>({
+    kind: "config",
+    message: (p) =>
+      `${p.table} must be copied again (${p.reason}), which would first delete everything in its target; nothing was deleted`,
+    hint: "to allow that, set empty_target_on_recopy=true on the source; the route keeps its position",
   }),
   UNORDERED: errorRow<{ operation: string; table: string; reason: string }>({
     kind: "permanent",

@@ -137,6 +137,7 @@ export { checkDestination, literalsOf, pathProblem, TemplatedPublisher } from ".
 export { joinPosition, splitPosition } from "./source/checkpointer.ts";
 export { settleBuffered } from "./source/settle-buffered.ts";
 export { idleBackoff } from "./source/poll.ts";
+export { checkRecopy, EMPTY_TARGET_ON_RECOPY } from "./source/recopy.ts";
 export { stageConsumer } from "./stage/input.ts";
 export type {} from "./stage/unsafe-members.ts";
 export { cursorTable, fitIdentifier } from "./store-names.ts";

@@ -73,6 +73,7 @@ interface Prepared {
 export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
   capabilities: (config, context) => ({
     appliesChanges: changeModeOf(config, context) === "apply",
+    emptiesOnRecopy: changeModeOf(config, context) === "apply",
     completesUpdates: changeModeOf(config, context) === "apply",
     confirms: !config.async_insert || config.wait_for_async_insert,
     payloadOnly: true,

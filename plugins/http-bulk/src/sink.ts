@@ -39,6 +39,7 @@ const ACTION_BYTES = 80;
 export const sink: Sink<Api, HttpClient> = batchSink<Api, HttpClient, Entry>({
   capabilities: ({ upsert, product, apply_changes }, context) => ({
     appliesChanges: changeMode(apply_changes, context) === "apply",
+    emptiesOnRecopy: changeMode(apply_changes, context) === "apply",
     completesUpdates: changeMode(apply_changes, context) === "apply" && product?.documentPath !== undefined,
     confirms: !product?.unconfirmed,
     ordered: true,

@@ -21,7 +21,7 @@ import {
   type TableDescription,
   writeChangeEvent,
 } from "@mqb/sdk/tables";
-import { NO_POSITIONS } from "@mqb/sdk/unstable";
+import { checkRecopy, NO_POSITIONS } from "@mqb/sdk/unstable";
 import { BSONType, type ChangeStream, type Collection, type Document, type MongoClient, type Timestamp } from "mongodb";
 import { collectionType } from "./collection.ts";
 import { type Config, capturesChanges, collectionOf, modeOf, unwrapOf } from "./config.ts";
@@ -301,9 +301,13 @@ class CaptureReader implements CursorReader {
       if (!context.drain) await sleep(context.clock, AWAIT_MS, context.signal);
       return undefined;
     }
+
+    const reason = "the collection was replaced";
+    checkRecopy(context.config, context, { table: collection.namespace, reason });
+
     const { _data } = await currentToken(collection, context.config);
     await awaitMajority(context.client, collection);
-    context.log.warn(`copying ${collection.namespace} again: the collection was replaced`);
+    context.log.warn(`copying ${collection.namespace} again: ${reason}`);
     const metadata = new Map([["mongodb.operation", "truncate"]]);
     // The token may also be that of the previous change.
     const [position, order] = [`${eventPosition(_data)}:truncate`, `${eventOrder(_data)}:truncate`];

@@ -1,7 +1,7 @@
 import { checkTls, type TlsConfig, tlsSchema } from "@mqb/net";
 import { type CheckContext, type Diagnostic, Diagnostics, field, hasTokens, integer, milliseconds } from "@mqb/sdk";
 import { type ChangeMode, changeMode, RESTART_IF_EMPTY } from "@mqb/sdk/tables";
-import { KEY_NEEDS_SHORT_FORM, parseTemplate } from "@mqb/sdk/unstable";
+import { EMPTY_TARGET_ON_RECOPY, KEY_NEEDS_SHORT_FORM, parseTemplate } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { analyzeLookup, parseFilter, sourceStages, streamFilter, TOKEN } from "./query.ts";
 import { collectionProblem, parseUrl } from "./url.ts";
@@ -97,6 +97,7 @@ const options = z.strictObject({
       description:
         "Also deliver the events that keep a copy equal: a delete for each deleted or updated document that `receive_query` does not match, and a truncate and a new snapshot when the collection is replaced. Default: on if the output applies change events.",
     }),
+  empty_target_on_recopy: field(z.boolean(), false, { ...INPUT, description: EMPTY_TARGET_ON_RECOPY }),
   polling_interval_ms: milliseconds(1)
     .nullish()
     .meta({
@@ -235,7 +236,8 @@ export const schema = options.meta({
   "x-mqb-plaintext": { schemes: { mongodb: "tls=true in the URL or tls.required" } },
   "x-mqb-groups": {
     common: "url database collection consume receive_query pipeline format key id_field upsert merge load_mode",
-    "source of changes (CDC)": "change_stream cursor_id checkpoint_store restart_if_empty old_values mirror",
+    "source of changes (CDC)":
+      "change_stream cursor_id checkpoint_store restart_if_empty old_values mirror empty_target_on_recopy",
     "target of changes (CDC)": "apply_changes merge_tables",
     "work queue": "meta_collection polling_interval_ms lock_timeout_ms ttl_seconds capped_size_bytes",
     "request and reply": "request_reply request_timeout_ms reply_polling_ms",

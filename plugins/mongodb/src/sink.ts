@@ -12,6 +12,7 @@ export const sink = batchSink<Config, MongoClient, unknown>({
     savesMetadata: true,
     payloadOnly: formatOf(config, context) === "raw",
     appliesChanges: changeModeOf(config, context) === "apply",
+    emptiesOnRecopy: changeModeOf(config, context) === "apply",
     completesUpdates: changeModeOf(config, context) === "apply",
     ordered: !isLookup(config) && !config.request_reply,
     keepsOrder: !isLookup(config) && upsertsRows(config, context, false) ? "replaces documents by key" : undefined,

@@ -38,6 +38,7 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     },
     ...(all.every((item) => item.readOnly) && { readOnly: true }),
     ...(all.some((item) => item.appliesChanges) && { appliesChanges: true }),
+    ...(all.some((item) => item.emptiesOnRecopy) && { emptiesOnRecopy: true }),
     ...(all.some((item) => item.writesChangesToColumns) && { writesChangesToColumns: true }),
     ...(all.some((item) => item.completesUpdates) &&
       all.every((item) => item.completesUpdates || item.readOnly) && { completesUpdates: true }),

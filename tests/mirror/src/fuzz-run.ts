@@ -197,9 +197,9 @@ class FuzzRun implements AsyncDisposable {
 
   private start(...flags: string[]): MirrorProcess {
     const { url, schema } = this.source;
-    // Only a SQL target stores the state of the source itself.
+    // Most document targets cannot store the state of the source, and a repeated copy must empty them first.
     const query = this.hasDocuments
-      ? `tables=${DOCUMENT_TABLE}&checkpoint_store=position.json`
+      ? `tables=${DOCUMENT_TABLE}&checkpoint_store=position.json&empty_target_on_recopy=true`
       : `tables=${schema}.*,!${schema}.${SCRATCH_PREFIX}*&refresh_interval_ms=${REFRESH_INTERVAL_MS}`;
     const args = [`${url.replace(":", "-cdc:")}?${query}`, this.target.url, ...flags];
     this.record(`> mqb copy ${args.join(" ")}`);

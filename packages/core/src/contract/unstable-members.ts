@@ -76,6 +76,8 @@ declare module "../plugin.ts" {
     readonly unsafeBufferReuse?: boolean;
     /** The sink writes the fields of change events to typed columns, so the source must keep the standard forms of its values. */
     readonly writesChangesToColumns?: boolean;
+    /** The sink applies the truncate event of a mirror's repeated copy at once, instead of replacing the old rows at its end. */
+    readonly emptiesOnRecopy?: boolean;
   }
 
   interface EndpointDefinition<C> {

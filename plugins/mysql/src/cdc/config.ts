@@ -26,13 +26,14 @@ export const cdcSchema = z
         "`capture_new` (the default without `tables`): changes from the stored position, or from now. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
     refresh_interval_ms: captureOptions.refresh_interval_ms,
+    empty_target_on_recopy: captureOptions.empty_target_on_recopy,
     cursor_id: text.nullish().meta({
       description: "The name of the position in `checkpoint_store`. Required except with `consume: snapshot`.",
       examples: ["orders"],
     }),
     checkpoint_store: text.nullish().meta({
       description:
-        "A path or state store URL for the position, which the server does not store. Required except with `consume: snapshot`. `mqb copy` with `tables` uses its SQL target.",
+        "A path or state store URL for the position, which the server does not store. Required except with `consume: snapshot`. `mqb copy` with `tables` uses its target if that can store it.",
       examples: ["file:///var/lib/mqb/orders.json"],
       "x-mqb-store": true,
     }),

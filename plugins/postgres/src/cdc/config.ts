@@ -36,6 +36,7 @@ export const cdcSchema = z
         "`capture_new` (the default without `tables`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
     }),
     refresh_interval_ms: captureOptions.refresh_interval_ms,
+    empty_target_on_recopy: captureOptions.empty_target_on_recopy,
     source_metadata: flag.meta({
       default: false,
       description: "Add each message's position as `mqb.src.postgres_slot`, `_lsn` and `_ordinal`.",
@@ -75,7 +76,7 @@ export const cdcSchema = z
     }),
     checkpoint_store: text.nullish().meta({
       description:
-        "A path or state store URL for the snapshot progress and a copy of the position, which survives a server crash that resets the slot to an older position.",
+        "A path or state store URL for the snapshot progress and a copy of the position, which survives a server crash that resets the slot to an older position. Required for a mirror; `mqb copy` uses its target if that can store it.",
       examples: ["file:///var/lib/mqb/orders.json"],
       "x-mqb-store": true,
     }),
@@ -91,7 +92,7 @@ export const cdcSchema = z
     old_values: flag.meta({
       default: false,
       description:
-        "Add the row before an update or delete as the metadata `mqb.change.old_row`. PostgreSQL logs it only for tables with `REPLICA IDENTITY FULL`; the events of other tables lack the entry, and mqb names those tables at startup.",
+        "Add the row before an update or delete as the metadata `mqb.change.old_row`. PostgreSQL logs it only for tables with `REPLICA IDENTITY FULL`, which each partition needs too; the events of other tables lack the entry, and mqb names those tables at startup.",
     }),
     split_key_change: flag.meta({
       default: false,

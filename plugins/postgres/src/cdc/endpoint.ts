@@ -136,13 +136,20 @@ function checkPosition(config: CdcConfig, report: OptionReport<CdcConfig>): void
     report.invalid("temporary_slot", reason, "set temporary_slot: false");
   }
   if (config.checkpoint_store != null) return;
+
+  if (consume === "mirror") {
+    const reason = "a mirror requires checkpoint_store, because the slot does not record which tables were copied";
+    const hint = "set checkpoint_store=position.json on the source";
+    report.reject("checkpoint_store", invalidConfig(reason, { hint }));
+    return;
+  }
   if (config.cursor_id != null)
     report.noEffect(
       "cursor_id",
       "`cursor_id` has no effect without `checkpoint_store`: only the slot stores the position",
       "set checkpoint_store, or remove cursor_id",
     );
-  if (readsRowsFirst)
+  if (consume === "capture_all")
     report.diagnostics.push({
       level: "note",
       path: ["consume"],

@@ -51,6 +51,7 @@ export const SOURCES: Readonly<Record<string, string>> = {
   pg_cursor: "postgres://u@a/shop?table=orders&cursor_column=id",
   pg_queue: "postgres://u@a/shop?table=orders&delete_after_read=true",
   pg_cdc: "postgres-cdc://u@a/shop?tables=orders",
+  pg_cdc_stored: "postgres-cdc://u@a/shop?tables=orders&checkpoint_store=position.json",
   mysql_cdc: "mysql-cdc://u@a/shop?tables=*",
   mongo_queue: "mongodb://a/shop?collection=orders&consume=delete",
   kafka_group: "kafka://a:9092/orders?group_id=g",

@@ -49,8 +49,9 @@ export async function sqlSource(
     if (plan.hasFullIdentity) await run(`ALTER TABLE ${TABLE} REPLICA IDENTITY FULL`);
   }
 
+  const oneTable = `tables=${TABLE}&checkpoint_store=position.json&empty_target_on_recopy=true`;
   const options = [
-    plan.topology === "mirror" ? `tables=${database.schema}.*` : `tables=${TABLE}&checkpoint_store=position.json`,
+    plan.topology === "mirror" ? `tables=${database.schema}.*` : oneTable,
     ...(plan.hasOldValues ? ["old_values=true"] : []),
   ];
   return {

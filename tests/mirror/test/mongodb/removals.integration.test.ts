@@ -42,8 +42,9 @@ async function setUp(to: "mongodb" | "postgres", options: object = {}, middlewar
   return {
     db,
     source: db.collection<Doc>("source"),
+    input,
     /** Drains the mirror, and returns the target's rows. */
-    async drain(): Promise<string[]> {
+    async drain(expected: object = { outcome: "completed" }): Promise<string[]> {
       const config = {
         input: { mongodb: input, middlewares },
         output,
@@ -52,7 +53,7 @@ async function setUp(to: "mongodb" | "postgres", options: object = {}, middlewar
       };
       const route = bridge.route(randomUUID(), config);
       await route.start();
-      expect(await route.done, JSON.stringify(log.entries)).toMatchObject({ outcome: "completed" });
+      expect(await route.done, JSON.stringify(log.entries)).toMatchObject(expected);
       const rows: Doc[] =
         to === "mongodb"
           ? await db.collection<Doc>("target").find().toArray()
@@ -70,8 +71,11 @@ it.each([
   ["mongodb", "a filter"],
   ["postgres", "a filter"],
 ] as const)("keeps exactly the documents in %s that match %s", async (to, by) => {
+  const options = { empty_target_on_recopy: to === "mongodb" };
   const { db, source, drain } =
-    by === "a filter" ? await setUp(to, { receive_query: undefined }, [{ filter: "active" }]) : await setUp(to);
+    by === "a filter"
+      ? await setUp(to, { ...options, receive_query: undefined }, [{ filter: "active" }])
+      : await setUp(to, options);
   await source.insertMany([1, 2, 3, 4, 5, 6, 7].map((id) => doc(id, id <= 4)));
   expect(await drain()).toEqual(["1a", "2a", "3a", "4a"]);
 
@@ -94,14 +98,18 @@ it.each([
   expect(await drain()).toEqual(["12a"]);
 });
 
-it("replaces the copy when a collection is renamed to the name of a missing source", async () => {
-  const { db, source, drain } = await setUp("mongodb", { receive_query: undefined });
+it("replaces the copy, only with permission, when a collection is renamed to the name of a missing source", async () => {
+  const { db, source, input, drain } = await setUp("mongodb", { receive_query: undefined });
   await source.insertOne(doc(1, true));
   await drain();
   await db.renameCollection("source", "old");
   await db.collection<Doc>("next").insertOne(doc(2, false));
   await db.renameCollection("next", "source");
   await source.insertOne(doc(3, true));
+  for (let run = 0; run < 2; run++)
+    expect(await drain({ outcome: "failed", error: { code: "MQB_CHANGE_RECOPY" } })).toEqual(["1a"]);
+
+  Object.assign(input, { empty_target_on_recopy: true });
   expect(await drain()).toEqual(["2a", "3a"]);
 });
 

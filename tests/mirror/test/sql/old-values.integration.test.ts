@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { TempDir } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
+import { runCli, WAIT_FOR_SLOT } from "../../../sql/test/cli.ts";
 import { createDatabase, drain } from "../../../sql/test/databases.ts";
 
 it.each(["postgres", "mariadb"] as const)("%s adds the old row to updates and deletes on request", async (server) => {
@@ -60,3 +61,32 @@ it.each(["postgres", "mariadb"] as const)("%s adds the old row to updates and de
   expect(off.map(({ payload }) => payload)).toEqual(on.map(({ payload }) => payload));
   expect(off.filter(({ metadata }) => "mqb.change.old_row" in metadata)).toEqual([]);
 });
+
+it.each(["tables=t", "publication=p", "publication=p&consume=mirror"])(
+  "names the partitions that log no old rows with %s",
+  async (selection) => {
+    const source = await createDatabase(
+      "postgres",
+      "CREATE TABLE t (id int PRIMARY KEY, v text) PARTITION BY RANGE (id)",
+      "CREATE TABLE ready PARTITION OF t FOR VALUES FROM (0) TO (10)",
+      "CREATE TABLE middle PARTITION OF t FOR VALUES FROM (10) TO (30) PARTITION BY RANGE (id)",
+      "CREATE TABLE leaf PARTITION OF middle FOR VALUES FROM (10) TO (20)",
+      "ALTER TABLE t REPLICA IDENTITY FULL",
+      "ALTER TABLE ready REPLICA IDENTITY FULL",
+      "CREATE PUBLICATION p FOR TABLE t WITH (publish_via_partition_root)",
+    );
+    await using dir = await TempDir.create();
+    const options = `${selection}&slot_name=${source.name}&old_values=true&checkpoint_store=position.json`;
+    const from = `${source.url.replace(":", "-cdc:")}?${options}`;
+    const remedy = async () => {
+      const { code, stderr } = await runCli(dir.path, "copy", from, "null:", "--drain", WAIT_FOR_SLOT);
+      expect(code, stderr).toBe(0);
+      return /public\.t have no old row.*?; run (.*)/.exec(stderr)?.[1];
+    };
+
+    const statements = 'ALTER TABLE "public"."leaf" REPLICA IDENTITY FULL';
+    expect(await remedy()).toBe(statements);
+    await source.query(statements);
+    expect(await remedy()).toBeUndefined();
+  },
+);

@@ -16,7 +16,7 @@ const SERVER_LOCK: SessionLock = {
 
 export async function openMirror(resources: Resources, server: Server, patterns: TablePatterns): Promise<Consumer> {
   const { config, context, target } = resources;
-  const state = await MirrorState.load(resources.checkpoint, context.session, server.identity);
+  const state = await MirrorState.load(resources.checkpoint!, server.identity);
   const history = await History.load(resources.checkpoint!);
   state.beforeSave = () => history.save();
   const invalid = await resources.positionError(server);
@@ -29,7 +29,7 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.
   const [unmatched] = source.unmatched;
   if (state.isNew && unmatched !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched, target });
-  if (invalid) context.log.warn(`all tables are copied again: ${describeError(invalid)}`);
+  if (invalid) context.log.warn(`all tables must be copied again: ${describeError(invalid)}`);
   if (startsOver) {
     state.invalidateAll();
     if (!state.isNew) await state.save();
@@ -38,11 +38,5 @@ export async function openMirror(resources: Resources, server: Server, patterns:
       server,
     );
   }
-  return MirrorConsumer.open({
-    origin: target,
-    state,
-    context,
-    refreshIntervalMs: config.refresh_interval_ms,
-    source,
-  });
+  return MirrorConsumer.open({ origin: target, state, config, context, source });
 }

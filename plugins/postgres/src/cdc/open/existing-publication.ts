@@ -1,5 +1,6 @@
 import { cdcErrors, type MirrorState } from "@mqb/cdc";
 import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
+import type pg from "pg";
 import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
 import type { PublishedTables } from "../server/published-tables.ts";
@@ -47,7 +48,12 @@ export function checkExistingPublication(config: CdcConfig, { tables, published 
 }
 
 /** The counterpart of `publishSelectedTables` for a publication that mqb only reads. Returns the tables to mirror. */
-export function acceptPublishedTables(resources: Resources, selection: Selection, state: MirrorState): SelectedTable[] {
+export async function acceptPublishedTables(
+  resources: Resources,
+  client: pg.Client,
+  selection: Selection,
+  state: MirrorState,
+): Promise<SelectedTable[]> {
   const { config, target } = resources;
   const { tables, published, patterns } = selection;
   const publication = `the publication "${config.publication}"`;
@@ -78,7 +84,7 @@ export function acceptPublishedTables(resources: Resources, selection: Selection
   }
 
   const logged = tables.filter(({ isUnlogged }) => !isUnlogged);
-  resources.warnAboutOldRows(logged);
+  await resources.warnAboutOldRows(client, logged);
   return logged;
 }
 

@@ -1,4 +1,12 @@
-import { cdcErrors, checkTargetNames, MirrorConsumer, MirrorState, rejectSelfMirror, type SessionLock } from "@mqb/cdc";
+import {
+  cdcErrors,
+  type ChangeCheckpoint,
+  checkTargetNames,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  type SessionLock,
+} from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
 import { sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
@@ -27,9 +35,10 @@ const DATABASE_LOCK: SessionLock = {
 
 export async function openMirror(resources: Resources, admin: pg.Client): Promise<Consumer> {
   const { config, context, target, slot } = resources;
-  await resources.openCheckpoint();
+  // Validation rejects a mirror without a store.
+  const checkpoint = resources.checkpoint!;
   const server = await resources.withConnection((client) => identifyServer(client, target), true);
-  const state = await MirrorState.load(resources.checkpoint, context.session, server);
+  const state = await MirrorState.load(checkpoint, server);
   const selection = await findSelectedTables(admin, config);
   const { tables, unmatched } = selection;
   const found = await existingSlot(admin, config, target);
@@ -43,13 +52,13 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
 
   const publish = async (client: pg.Client, selected: Selection): Promise<SelectedTable[]> =>
     selected.published
-      ? acceptPublishedTables(resources, selected, state)
+      ? await acceptPublishedTables(resources, client, selected, state)
       : await publishSelectedTables(resources, client, selected.tables);
   await publish(admin, selection);
 
   if (!found) {
     if (state.latestPosition > 0n)
-      context.log.warn(`the replication slot "${slot}" is missing, so all tables are copied again`);
+      context.log.warn(`the replication slot "${slot}" is missing, so all tables must be copied again`);
     state.invalidateAll("the replication slot was missing");
     await state.save();
     resources.forgetAcks();
@@ -59,18 +68,16 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     await createMainSlot(resources, false);
   } else if (state.isNew) {
     // The slot shows that an earlier run has written to the target.
-    const remedy = resources.checkpoint ? "" : "; set checkpoint_store to resume instead";
-    for (const table of tables)
-      state.invalidate(table, `the replication slot exists, but no state was stored${remedy}`);
+    for (const table of tables) state.invalidate(table, "the replication slot exists, but no state was stored");
   }
-  if (found?.confirmed) await copyAfterGap(resources, state, found.confirmed, server);
+  if (found?.confirmed) await copyAfterGap(checkpoint, state, found.confirmed, server);
   const catalog = new MirrorCatalog(state);
   const snapshots = new ExactSnapshots(resources);
   return MirrorConsumer.open({
     origin: target,
     state,
+    config,
     context,
-    refreshIntervalMs: config.refresh_interval_ms,
     source: {
       listTables: () =>
         resources.withConnection(async (client) => {
@@ -102,13 +109,13 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
 
 /** The server cannot send the changes before the position of the slot, which a restored target needs again. */
 async function copyAfterGap(
-  { checkpoint }: Resources,
+  checkpoint: ChangeCheckpoint,
   state: MirrorState,
   confirmed: string,
   server: string,
 ): Promise<void> {
-  const stored = await checkpoint?.readPosition(parseLsn);
-  if (!checkpoint || (stored?.server === server && stored.value >= parseLsn(confirmed)!)) return;
+  const stored = await checkpoint.readPosition(parseLsn);
+  if (stored?.server === server && stored.value >= parseLsn(confirmed)!) return;
   state.invalidateAll("the slot is ahead of the stored position, as after a restore of the target");
   await state.save();
   await checkpoint.writePosition(confirmed, server);
@@ -133,7 +140,7 @@ export async function publishSelectedTables(
         `${name} has no usable replica identity, so only its inserts are published and ${effect}; add a primary key${table.isPartitioned ? "" : " or set REPLICA IDENTITY FULL"}`,
       );
   }
-  resources.warnAboutOldRows(tables);
+  await resources.warnAboutOldRows(client, tables);
   const memberships = await syncPublications(client, tables, resources);
   // A table that left a publication and was added again has a gap in its changes.
   return tables.map((table) => ({

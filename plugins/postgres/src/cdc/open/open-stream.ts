@@ -65,7 +65,7 @@ export async function openStream(
     log: context.log,
     serverEnd: () => resources.withConnection(currentPosition),
     // A slot that is ahead of a mirror's checkpoint then proves that changes are missing.
-    stored: isMirror && resources.checkpoint && !context.readOnly ? () => resources.storedPosition : undefined,
+    stored: isMirror && !context.readOnly ? () => resources.storedPosition : undefined,
     types: resources.types,
     async queryCatalog(table) {
       const withKey = async (other: pg.Client): Promise<RelationMessage> => {

@@ -139,7 +139,7 @@ async function prepareTables(
   if (config.publication != null) {
     const publication = await preparePublication(admin, config.publication, resources);
     for (const warning of publicationWarnings(publication, config.publication, table)) resources.warnOnce(warning);
-    resources.warnAboutOldRows(publication.tables);
+    await resources.warnAboutOldRows(admin, publication.tables);
     return publication.tables;
   }
   const { tables, unmatched } = await findSelectedTables(admin, config);

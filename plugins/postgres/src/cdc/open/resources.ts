@@ -1,15 +1,16 @@
 import { CaptureSource, ChangeCheckpoint, consumeOf } from "@mqb/cdc";
 import type { CheckpointContext, OpenContext } from "@mqb/sdk";
-import { databaseLocation, sourceTableName, valueOptionsOf, withValueFormat } from "@mqb/sql/unstable";
+import { databaseLocation, valueOptionsOf, withValueFormat } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { destroyConnection } from "../../client/connect.ts";
 import { target as targetOf } from "../../client/url.ts";
 import { dialect } from "../../dialect/dialect.ts";
 import { ValueForms } from "../../values/forms.ts";
 import { type CdcConfig, slotOf } from "../config.ts";
-import { type PublishedTable, tableSql } from "../server/catalog.ts";
+import type { PublishedTable } from "../server/catalog.ts";
 import { classifyCdcError } from "../server/classify.ts";
 import { connect, disconnect } from "../server/connection.ts";
+import { oldRowWarnings } from "../server/old-rows.ts";
 import { CatalogConnection } from "./catalog-connection.ts";
 import { FirstStart } from "./first-start.ts";
 
@@ -56,12 +57,9 @@ export class Resources extends CaptureSource<CdcConfig> {
     this.checkpoint ??= await openCheckpoint(this.config, this.context);
   }
 
-  warnAboutOldRows(tables: readonly PublishedTable[]): void {
-    for (const table of this.config.old_values ? tables : [])
-      if (!table.isFull)
-        this.warnOnce(
-          `old_values: the events of ${sourceTableName(table)} have no old row, because PostgreSQL does not log it; run ALTER TABLE ${tableSql(table)} REPLICA IDENTITY FULL`,
-        );
+  async warnAboutOldRows(client: pg.Client, tables: readonly PublishedTable[]): Promise<void> {
+    if (!this.config.old_values) return;
+    for (const warning of await oldRowWarnings(client, tables)) this.warnOnce(warning);
   }
 
   /** Runs `work` on a new connection. */
