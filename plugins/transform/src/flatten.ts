@@ -8,12 +8,13 @@ import {
   type MiddlewareContext,
   type Stage,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, InputTables, parseRowObject } from "@mqb/sdk/tables";
-import { ChangeStep } from "@mqb/sdk/unstable";
+import { CHANGE_METADATA, InputTables, parseRowObject, type TableDescription } from "@mqb/sdk/tables";
+import { ChangeStep, listsAllFields } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
 import { omittedFields } from "./omitted.ts";
+import { describeCopies } from "./renames.ts";
 
 const flattenSchema = z
   .strictObject({
@@ -36,8 +37,23 @@ export const flatten = defineMiddleware<Settings>({
   schema: flattenSchema,
   readOnly: true,
   effects: () => ({ writes: { payload: ["payload"] } }),
+  describe,
   ...batchStage(({ separator }: Settings, context) => createStage(separator, context)),
 });
+
+/** Keeps the columns that cannot hold objects. Only the rows show what the others become, so a sink infers those fields. */
+function describe(table: TableDescription): TableDescription {
+  const { columns, fields = columns.map(({ name }) => name), untyped, partial } = table;
+  const hasOnlyText = untyped && !partial;
+  const flat = hasOnlyText
+    ? fields
+    : columns.filter(({ type }) => type.kind !== "json" || type.serialized).map(({ name }) => name);
+
+  const kept = describeCopies(table, (name) => (flat.includes(name) ? [name] : []), []);
+  const isComplete = listsAllFields(table) && fields.every((name) => flat.includes(name));
+  // Without `fields`, a sink takes the order from the rows, in which an object's fields are in its place.
+  return { ...kept, isComplete, fields: isComplete ? kept.fields : undefined };
+}
 
 function createStage(separator: string, context: MiddlewareContext<unknown>): Stage {
   const flat = (payload: Uint8Array): Uint8Array => writeJson(flattened(parseObject(payload), separator));

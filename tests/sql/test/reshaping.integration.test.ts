@@ -44,6 +44,16 @@ it.each([
   expect(await columnsOf(database)).toEqual(expected);
 });
 
+it("flatten keeps the key and the types of the columns that hold no objects", async () => {
+  const database = await createDatabase(
+    "postgres",
+    "CREATE TABLE t (id int PRIMARY KEY, price numeric(10,2), tags text[], a jsonb)",
+    `INSERT INTO t VALUES (1, 9.5, '{x}', '{"b": 1}')`,
+  );
+  await drain(route("output", [{ flatten: {} }], endpointFromUri(uri(database, "t"), "input", registry), database));
+  expect(await columnsOf(database)).toEqual(["id integer*", "price numeric(10,2)", "tags text[]", "a_b bigint"]);
+});
+
 it("infers the types of mapped CSV columns, except for those that a schema declares", async () => {
   await using dir = await TempDir.create();
   await writeFile(dir.file("in.csv"), "id,name,price,zip\n1,a,2.50,12345\n");
