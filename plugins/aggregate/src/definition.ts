@@ -40,9 +40,9 @@ export const aggregate = defineMiddleware({
   description: "Keeps a running state per key (sums, counts, averages) and writes it into each message",
   schema: aggregateSchema,
   readOnly: true,
-  effects: ({ read_only: readOnly }) => ({
+  effects: ({ read_only: readOnly, ...settings }) => ({
     writes: {
-      payload: ["generated"],
+      ...Object.fromEntries(resultFields(settings).map((name) => [`payload:${name}`, ["generated"]])),
       "metadata:mqb.aggregate.late": ["generated"],
       "metadata:mqb.aggregate.skipped": ["generated"],
     },
@@ -53,13 +53,7 @@ export const aggregate = defineMiddleware({
       ? undefined
       : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },
   }),
-  describe(table, { into, entries }) {
-    const paths = [into, ...(entries ?? []).map((entry) => entry.into)];
-    return withComputedFields(
-      table,
-      paths.flatMap((path) => (path == null ? [] : String(parsePath(path)[0]))),
-    );
-  },
+  describe: (table, settings) => withComputedFields(table, resultFields(settings)),
   input: inputStage(async (settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
@@ -150,4 +144,10 @@ function check(settings: AggregateSettings, context: CheckContext): readonly Dia
     expressionsOf(context),
   );
   return diagnostics;
+}
+
+/** The top-level fields that the results are written to. */
+function resultFields({ into, entries }: Pick<AggregateSettings, "into" | "entries">): string[] {
+  const paths = [into, ...(entries ?? []).map((entry) => entry.into)];
+  return paths.flatMap((path) => (path == null ? [] : String(parsePath(path)[0])));
 }

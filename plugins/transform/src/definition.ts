@@ -9,6 +9,8 @@ import {
   diagnosticOf,
   Diagnostics,
   Message,
+  type MessageEffects,
+  type MessagePart,
   type MiddlewareContext,
   type OpenContext,
   sessionKey,
@@ -19,7 +21,7 @@ import { ChangeTransform } from "./change-transform.ts";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { ExpressionStage } from "./expression.ts";
-import { checkRule, compileMapping } from "./mapping.ts";
+import { checkRule, compileMapping, partRead } from "./mapping.ts";
 import { type CompiledSchema, compileSchema } from "./schema/compile.ts";
 import { describeChecked } from "./schema/describe.ts";
 import { type SchemaOptions, SchemaStage } from "./schema/stage.ts";
@@ -57,18 +59,29 @@ export const transform = defineMiddleware({
   },
   schema: transformSchema,
   readOnly: true,
-  effects: ({ expression, lenient, on_error: onError }, context) => ({
-    removesMessages: onError !== "pass_through",
-    writes: {
-      payload: ["payload", ...(expression == null ? [] : expressionsOf(context).reads(expression, { lenient }))],
-      "metadata:mqb.transform_error": ["payload"],
-    },
-  }),
+  effects,
   unsafeBufferReuse: true,
   ...batchStage(open),
   describe,
   check,
 });
+
+function effects(settings: TransformSettings, context: CheckContext): MessageEffects {
+  const { mapping, expression, lenient, schema, on_error: onError } = settings;
+  const reads = Object.values(mapping ?? {}).map(partRead);
+  if (expression != null) {
+    // An expression accepts only an object, and can read any of its fields through `$root`.
+    if (reads.length === 0) reads.push("payload:*");
+    reads.push(...expressionsOf(context).reads(expression, { lenient }));
+  }
+
+  const writes: { [Part in MessagePart]?: MessagePart[] } = { "metadata:mqb.transform_error": ["payload"] };
+  // The schema of an object only converts its fields in place.
+  const replacesPayload = reads.length > 0 || schema?.["type"] === "array";
+  if (replacesPayload) writes.payload = ["payload", ...reads];
+
+  return { removesMessages: onError !== "pass_through", writes };
+}
 
 /** Returns undefined if no stage is configured, so that payloads are not parsed. */
 async function open(

@@ -11,7 +11,7 @@ import {
   spliceFields,
   writeJson,
 } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import type { MessageBatch, MessagePart } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import {
   type ByteSink,
@@ -19,6 +19,7 @@ import {
   GrowingBuffer,
   type ObjectMember,
   type ObjectShape,
+  payloadPart,
 } from "@mqb/sdk/unstable";
 import type { MappingRule } from "./config.ts";
 import { toJsonValue } from "./config.ts";
@@ -61,6 +62,15 @@ export function compileMapping(mapping: Readonly<Record<string, MappingRule>>): 
 /** Checks one rule of a mapping. Throws a `config` error. */
 export function checkRule(key: string, rule: MappingRule): void {
   compileRule(key, rule);
+}
+
+/** The part of a message that a rule reads. An invalid path, which `checkRule` reports, stands for the whole payload. */
+export function partRead(rule: MappingRule): MessagePart {
+  try {
+    return payloadPart(parsePath(typeof rule === "string" ? rule : rule.path));
+  } catch {
+    return "payload";
+  }
 }
 
 /** Builds documents from payload fields. Values are copied as bytes, without building a tree. */

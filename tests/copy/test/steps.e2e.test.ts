@@ -198,6 +198,12 @@ describe("the sides of steps", () => {
     [{ from: "in.jsonl|compression", to: { uri: "file:a", steps: ["compression"] } }, "compression / compression"],
     [{ from: "kafka://h/t|metrics", to: "out.csv" }, "split metrics /"],
     [{ from: "kafka://h/t", to: "out.csv|edit?wrap=all" }, "/ edit"],
+    [{ from: "kafka://h/t", to: "out.csv|flatten" }, "split / flatten"],
+    [{ from: "kafka://h/t", to: "out.csv|transform?mapping.n=id" }, "split / transform"],
+    [{ from: "kafka://h/t", to: "out.csv|transform?expression={n: id}" }, "split / transform"],
+    [{ from: "kafka://h/t", to: "out.csv|transform?schema_file=row.json" }, "split / transform"],
+    [{ from: "kafka://h/t", to: "out.csv|transform?mapping.n=$[0].id" }, "/ transform"],
+    [{ from: "kafka://h/t", to: "out.csv|transform?expression={row: %24root}" }, "split / transform"],
   ])("%j runs as %s", (route, expected) => {
     const { plan, problems } = check(route);
     expect(problems.filter(({ level }) => level === "error")).toEqual([]);

@@ -64,12 +64,15 @@ export function effectsOf(
   }
 }
 
-/** Whether a step may replace a payload as a whole, as opposed to reading it or changing some of its fields. */
-export function replacesPayload(step: Step, scope: Scope): boolean {
-  if (step.definition?.preservesPayload) return false;
+/** Whether a step may convert a payload of any shape, as a codec does. One that works on fields expects an object instead. */
+export function takesWholePayload(step: Step, scope: Scope): boolean {
+  if (step.definition?.preservesPayload || step.definition?.commands?.role === "unwrap") return false;
 
   const effects = effectsOf(step, scope);
-  return effects === undefined || effects.writes?.payload !== undefined;
+  if (!effects) return true;
+
+  const sources = effects.writes?.payload;
+  return sources !== undefined && !sources.some((part) => part.startsWith("payload:"));
 }
 
 /** Whether a step changes payloads or removes messages, unlike one that counts, delays or retries them. */

@@ -8,7 +8,7 @@ import type { InputCapabilities } from "@mqb/core/plugin";
 import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
-import { insertsChanges, replacesPayload } from "./declarations.ts";
+import { insertsChanges, takesWholePayload } from "./declarations.ts";
 import type { Flags } from "./flags.ts";
 import { stateNames } from "./position.ts";
 import { stepTraitsOf, traitsOf, viewOf } from "./traits.ts";
@@ -157,8 +157,8 @@ export function withRowSplit(
 ): RouteTree {
   const { source, target } = tree;
   const hasSenders = described !== undefined && !described.isStored && !changes && !mirrors && !extendedJson;
-  const takesWholePayload = (steps: readonly Step[]): boolean => steps.some((step) => replacesPayload(step, scope));
-  if (!hasSenders || takesWholePayload(stepsOf(tree))) return tree;
+  const needsWholePayload = (steps: readonly Step[]): boolean => steps.some((step) => takesWholePayload(step, scope));
+  if (!hasSenders || needsWholePayload(stepsOf(tree))) return tree;
 
   const withSplit = (endpoint: Endpoint): Endpoint => {
     const split = addedStep("split", { rows_only: true }, endpoint.path, scope);
@@ -168,7 +168,7 @@ export function withRowSplit(
 
   // In a mixed fan-out, each branch gets what it would get alone.
   const inBranches = (branch: Endpoint): Endpoint => {
-    if (takesWholePayload(branch.steps)) return branch;
+    if (needsWholePayload(branch.steps)) return branch;
     if (traitsOf(branch).content === "records") return withSplit(branch);
     if (!branch.definition?.preservesPayload) return branch;
     return { ...branch, children: branch.children.map(({ at, endpoint }) => ({ at, endpoint: inBranches(endpoint) })) };

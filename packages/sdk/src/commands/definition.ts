@@ -116,7 +116,7 @@ export interface MiddlewareCommands {
   /**
    * How a copy or a short route places the middleware. Without a role, it runs in the written order, on a side that it supports.
    * - `codec`: it decodes on an input and encodes on an output, so it stays with the endpoint at which it is written.
-   * - `unwrap`: it exposes the fields that a payload contains, so `--filter` runs after it.
+   * - `unwrap`: it exposes the fields that an object contains, so `--filter` runs after it, and an array becomes rows before it.
    * - `split`: the same for the several messages that a payload contains.
    * - `retry`: it repeats a failed write, and wraps the write wherever it is written.
    * - `attempt`: it wraps each attempt to write, as a timeout does.
