@@ -8,6 +8,7 @@ import {
   type EndpointStatus,
   type Logger,
   logStart,
+  Mutex,
   type OpenContext,
   orAborted,
   type StateStore,
@@ -56,9 +57,10 @@ export interface StoredPosition {
 
 /**
  * `backfill` is the progress of `capture_all`, `tables` the state of a mirror, `history` what a mirror remembers of
- * earlier events, and `reader` the leader's server process.
+ * earlier events, `reader` the leader's server process, and `columns` the tables that have the columns which steps hide.
  */
-const DOCUMENTS = ["incarnation", "backfill", "tables", "history", "reader"] as const;
+const DOCUMENTS = ["incarnation", "backfill", "tables", "history", "reader", "columns"] as const;
+type FieldChecks = NonNullable<OpenContext["fieldChecks"]>;
 type Document = (typeof DOCUMENTS)[number];
 type Context = Pick<CheckpointContext, "baseDir" | "clock" | "openStore">;
 
@@ -190,6 +192,17 @@ export class ChangeCheckpoint {
     return this.trackWrite(this.write(`:${name}`, JSON.stringify(value)));
   }
 
+  /** Implements `FieldChecks.store`. */
+  columnStore(): NonNullable<FieldChecks["store"]> {
+    const readAll = () => this.readDocument<Record<string, readonly string[]>>("columns");
+    const writes = new Mutex();
+    return {
+      read: async (key) => (await readAll())?.[key],
+      write: (key, columns) =>
+        writes.run(async () => this.writeDocument("columns", { ...(await readAll()), [key]: columns })),
+    };
+  }
+
   /** Returns a random name that lasts until the position is reset, after which the log may repeat positions. */
   async incarnation(): Promise<string> {
     const stored = await this.readDocument<string>("incarnation");
@@ -216,7 +229,7 @@ export class ChangeCheckpoint {
     if (this.setup.phaseKey !== undefined) await this.store.deleteMany([this.setup.phaseKey]);
     await this.position.clear();
     await this.store.deleteMany(
-      [":server", ":incarnation", ":backfill", ":history", ":reader", ...(mirrored ? [] : [":tables"])].map(
+      [":server", ":incarnation", ":backfill", ":history", ":reader", ":columns", ...(mirrored ? [] : [":tables"])].map(
         (suffix) => this.setup.key + suffix,
       ),
     );

@@ -173,6 +173,9 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
    * In a dry run, a commit must reach nothing but memory and temporary objects.
    */
   finish(consumer: Consumer, describe: (name: string | undefined) => Promise<TableDescription[]>): Consumer {
+    const { fieldChecks } = this.context;
+    if (fieldChecks && this.checkpoint) fieldChecks.store = this.checkpoint.columnStore();
+
     this.checkpoint?.guard(consumer);
     if (this.context.readOnly) commitAtOnce(consumer);
     consumer.describe = async (name) => {

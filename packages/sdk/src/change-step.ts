@@ -190,8 +190,9 @@ export class ChangeStep {
   checkAtStartup(): void {
     const { context, step } = this;
     if (!context.routeInput?.changes || context.routeInput.insertsOnly) return;
+    if (context.fieldChecks?.columns !== "all") return;
 
-    context.fieldChecks?.atStart?.add(async () => {
+    context.fieldChecks.atStart.add(async () => {
       for (const { name, primaryKey } of await context.tables.describeInput()) {
         const column = primaryKey.length > 0 ? step.lostColumn(primaryKey) : undefined;
         if (column !== undefined && this.needsKey(column)) return this.keyLost(column, name);

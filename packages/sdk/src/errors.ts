@@ -76,6 +76,11 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
     message: (p) => p.problem,
     hint: "correct the name, quote it if it is text in a filter, or pass --allow-missing-fields if only some messages have it",
   }),
+  NOT_HIDDEN: errorRow<{ problem: string }>({
+    kind: "config",
+    message: (p) => p.problem,
+    hint: "correct the name in hash, mask or remove; a renamed column would pass in clear, so give it its old name in the same edit with rename.NEW=OLD",
+  }),
 });
 
 /** Errors thrown by `readChangeEvent` and `changeToApply`. */

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import {
   type FieldReference,
+  type MaybePromise,
   type MessageBatch,
   type MqbError,
   nearest,
@@ -11,6 +12,7 @@ import {
 import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import { CHANGE_METADATA } from "./change-event.ts";
 import { fieldErrors } from "./errors.ts";
+import { HiddenColumns, type MissingColumn } from "./hidden-columns.ts";
 import { routeKey } from "./route-key.ts";
 import { parseTemplate } from "./template/token.ts";
 
@@ -50,40 +52,62 @@ export function listsAllFields({ partial, isComplete, columns, fields }: TableDe
  *
  * A reference stays in `unseen` until one message has it; when none is left, `inspect` costs nothing. A route warns once. With
  * `FieldChecks.atEnd` the route fails instead: before the first batch is processed if that shows a typo, or else at its end,
- * because the field may be sparse. With `FieldChecks.atStart`, a field that the input's description lacks fails the route
- * before it reads. The watch outlives reconnects.
+ * because the field may be sparse. The watch outlives reconnects.
+ *
+ * If the input describes its columns, `checkColumns` fails the route before it reads, for the names that `FieldChecks.columns`
+ * selects. It checks the columns that a step hides again whenever the rows suggest a new description.
  */
 export class FieldWatch {
   private readonly subject: string;
-  private readonly context: OpenContext;
+  private context: OpenContext;
   private readonly references: readonly FieldReference[];
   private readonly fields = new Set<string>();
   private readonly keys = new Set<string>();
   private unseen: readonly FieldReference[];
-  /** The top-level fields of each table of a mirror at its start. Set only with `FieldChecks.atStart`. */
+  /** The top-level fields of each table of a mirror at its start. Set only if all columns are required. */
   private mirroredFields: ReadonlyMap<string | undefined, readonly string[]> | undefined;
+  private hidden: HiddenColumns | undefined;
+  /** Like `failure`, but a new connection checks the columns again. */
+  private columnFailure: MqbError | undefined;
   private count = 0;
   private hasWarned = false;
   /** Fails the batches that were already in flight too. */
   private failure: MqbError | undefined;
 
-  /** @param subject The component in a sentence, such as `the filter`. */
-  static of(subject: string, references: readonly FieldReference[], context: OpenContext): FieldWatch {
+  /**
+   * @param subject The component in a sentence, such as `the filter`.
+   * @param hidden The top-level fields that it hashes, masks or removes, as a whole or in part.
+   */
+  static of(
+    subject: string,
+    references: readonly FieldReference[],
+    context: OpenContext,
+    hidden: readonly FieldReference[] = [],
+  ): FieldWatch {
     const watch = context.session.ensure(WATCH, () => new FieldWatch(subject, references, context));
     OPEN_WATCHES.of(context).add(watch);
-    const { changes, isPipe, mirrors, rereadsRows } = context.routeInput ?? {};
+    const { fieldChecks, routeInput, storesDeadLetters } = context;
+    const { changes, extendedJson, isPipe, mirrors, rereadsRows } = routeInput ?? {};
+
+    // The description of a collection is only a sample of its documents.
+    const checksHidden = hidden.length > 0 && fieldChecks !== undefined && !extendedJson && !storesDeadLetters;
+    watch.context = context;
+    watch.hidden = checksHidden ? new HiddenColumns(hidden, context) : undefined;
+    watch.columnFailure = undefined;
+
     // A change stream and a followed folder can gain columns, and the header of a pipe may not have arrived.
     const hasFixedColumns = !changes && !isPipe && (context.drain !== undefined || rereadsRows);
     // A mirror begins with the tables as they are now, and replaces each of them long before the route ends.
-    if (references.length === 0 || !(hasFixedColumns || mirrors)) return watch;
+    const checksAll = fieldChecks?.columns === "all" && references.length > 0 && (hasFixedColumns || mirrors);
+    if (!checksAll && (!checksHidden || isPipe)) return watch;
 
-    context.fieldChecks?.atStart?.add(async () => {
+    fieldChecks?.atStart.add(async () => {
       const tables = await context.tables.describeInput();
-      if (mirrors) {
+      if (checksAll && mirrors) {
         watch.mirroredFields = new Map(tables.map((table) => [table.name, fieldsOf(table)]));
         MIRROR_WATCHES.of(context).set(context.path, watch);
       }
-      return watch.checkColumns(tables);
+      return await watch.checkColumns(tables, checksAll ? watch.unseen : []);
     });
     return watch;
   }
@@ -91,7 +115,7 @@ export class FieldWatch {
   /**
    * Call it before a mirror replaces rows that it has not written, once the steps have seen every row of the source table.
    * @param table The source table, as in `mqb.change.table`.
-   * @throws A `config` error, only with `FieldChecks.atStart`, if no row had a field that this table should have.
+   * @throws A `config` error, only if all columns are required, if no row had a field that this table should have.
    */
   static checkTable(table: string, context: Pick<OpenContext, "local" | "route">): void {
     for (const watch of MIRROR_WATCHES.of(context).values()) {
@@ -113,6 +137,23 @@ export class FieldWatch {
     this.references = references;
     this.unseen = references;
     context.fieldChecks?.atEnd?.checks.add(() => this.errorFor(this.unseen.filter((one) => this.isRequired(one))));
+  }
+
+  /**
+   * Call it before `inspect`. Returns a promise only if it has to ask the input for its description.
+   * @throws A `config` error if a row might pass with a hidden column under another name.
+   */
+  checkHidden(batch: MessageBatch): MaybePromise<void> {
+    const { hidden } = this;
+    if (this.columnFailure) throw this.columnFailure;
+    if (!hidden) return;
+
+    const undescribed = hidden.undescribedIn(batch);
+    if (undescribed.size === 0) return this.checkRows(batch, hidden);
+    return this.describeAgain().then(() => {
+      hidden.markAsked(undescribed);
+      return this.checkRows(batch, hidden);
+    });
   }
 
   /** @throws A `config` error, only with `FieldChecks.atEnd`. */
@@ -137,18 +178,72 @@ export class FieldWatch {
     if (drain) this.warn(this.unseen.filter((one) => !fieldChecks?.atEnd || !this.isRequired(one)));
   }
 
-  private checkColumns(tables: readonly TableDescription[]): MqbError | undefined {
-    if (tables.length === 0 || !tables.every(listsAllFields)) return undefined;
+  private checkRows(batch: MessageBatch, hidden: HiddenColumns): MaybePromise<void> {
+    const mismatches = hidden.mismatchesIn(batch);
+    if (mismatches.length === 0) return;
+
+    return this.describeAgain().then(() => {
+      for (const mismatch of mismatches) {
+        const field = hidden.replacementIn(mismatch);
+        if (field === undefined) continue;
+
+        const row = `a row of ${mismatch.table || "the source"}`;
+        const other = PLAIN_NAME.test(field) ? `"${field}"` : "another field";
+        this.failWith(this.missingError([mismatch], `but ${row} has ${other} instead`));
+      }
+    });
+  }
+
+  private async describeAgain(): Promise<void> {
+    const tables = await this.context.tables.describeInput();
+    this.failWith(await this.checkColumns(tables, []));
+  }
+
+  private failWith(error: MqbError | undefined): void {
+    this.columnFailure ??= error;
+    if (this.columnFailure) throw this.columnFailure;
+  }
+
+  /** Returns an error if a hidden column has left a table, or if no table has a hidden column or one of `required`. */
+  private async checkColumns(
+    tables: readonly TableDescription[],
+    required: readonly FieldReference[],
+  ): Promise<MqbError | undefined> {
+    const allowsMissing = this.context.fieldChecks?.columns === "none";
+    const listed = tables
+      .map((table) => ({ name: table.name, fields: fieldsOf(table), isComplete: listsAllFields(table) }))
+      .filter(({ fields }) => fields.length > 0);
+
+    const left = (await this.hidden?.update(listed, allowsMissing)) ?? [];
+    if (left.length > 0) {
+      const owners = new Set(left.map(({ table }) => table || "the source"));
+      return this.missingError(left, `which is no longer in ${list(owners)}`);
+    }
+    if (allowsMissing || tables.length === 0 || !tables.every(listsAllFields)) return undefined;
+
     const names = tables.flatMap(fieldsOf);
     const isAbsent = ([first]: FieldReference["paths"][number]): boolean =>
       typeof first === "string" && !names.includes(first);
-    const absent = this.unseen.filter(
-      ({ key, isOptional, paths }) => !key && !isOptional && paths.length > 0 && paths.every(isAbsent),
-    );
+    const isInNoTable = ({ key, isOptional, paths }: FieldReference): boolean =>
+      !key && !isOptional && paths.length > 0 && paths.every(isAbsent);
+    const absentHidden = this.hidden?.columns.filter(isInNoTable) ?? [];
+    const absent = absentHidden.length > 0 ? absentHidden : required.filter(isInNoTable);
     if (absent.length === 0) return undefined;
+
     for (const name of names) addName(this.fields, name);
     const problem = `${this.naming(absent)}, which the source does not have; fields: ${list(this.fields)}`;
-    return fieldErrors.UNKNOWN({ problem });
+    return absentHidden.length > 0 ? fieldErrors.NOT_HIDDEN({ problem }) : fieldErrors.UNKNOWN({ problem });
+  }
+
+  /** Only warns, and returns `undefined`, if missing fields are allowed. */
+  private missingError(missing: readonly MissingColumn[], clause: string): MqbError | undefined {
+    const names = new Set(missing.map(({ column }) => `"${column.name}"`));
+    const problem = `${this.subject} names ${[...names].join(" and ")}, ${clause}`;
+    if (this.context.fieldChecks?.columns !== "none") return fieldErrors.NOT_HIDDEN({ problem });
+
+    if (!this.hasWarned) this.context.log.warn(problem);
+    this.hasWarned = true;
+    return undefined;
   }
 
   /** A column that any table lists exists, and a path into the column of another table may occur when that is read. */

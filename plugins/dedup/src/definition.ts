@@ -67,7 +67,7 @@ export const deduplication = defineMiddleware({
   unsafeBufferReuse: true,
   input: inputStage(async (settings: DeduplicationSettings, context) => {
     const stage = await open(settings, context);
-    if (!context.fieldChecks) return stage;
+    if (context.fieldChecks?.columns !== "all") return stage;
     const references = [settings.key ?? []].flat().flatMap(templateReferences);
     return Object.assign(stage, { watch: FieldWatch.of("the key of deduplication", references, context) });
   }),

@@ -105,7 +105,7 @@ async function open(
 
   const references = stages.mapping?.references ?? stages.expression?.evaluator.references;
   // In a route, a mapping states which fields are required.
-  if (context.fieldChecks) transformer.watch = FieldWatch.of("transform", references ?? [], context);
+  if (context.fieldChecks?.columns === "all") transformer.watch = FieldWatch.of("transform", references ?? [], context);
   return transformer;
 }
 

@@ -202,7 +202,7 @@ export const edit = defineMiddleware<EditSettings>({
     ...(onlyExpects(settings)
       ? { process: (batch: MessageBatch) => ({ batch }) }
       : eachMessage(followChanges(createEditor(settings, context), settings, context))),
-    watch: FieldWatch.of(onlyExpects(settings) ? "the target" : "edit", referencesOf(settings, context), context),
+    watch: watchFields(settings, context),
   })),
   commands: {
     examples: [
@@ -301,6 +301,36 @@ function effects({ wrap, rename, set, compute, metadata }: EditSettings, context
     writes,
     requires: templates.flatMap((value) => reads(String(value))).filter((part) => part.startsWith("metadata:")),
   };
+}
+
+function watchFields(settings: EditSettings, context: OpenContext): FieldWatch {
+  const references = referencesOf(settings, context);
+  const hidden = hiddenColumnsOf(settings, context);
+  return FieldWatch.of(onlyExpects(settings) ? "the target" : "edit", references, context, hidden);
+}
+
+/** The top-level fields of a received message that `hash`, `mask` and `remove` apply to. */
+function hiddenColumnsOf(settings: EditSettings, context: OpenContext): FieldReference[] {
+  const { wrap, rename, set, compute, hash, mask, remove } = settings;
+  if (wrap != null) return [];
+
+  const assigned = Object.keys({ ...set, ...compute }).map((text) => exactPath(text)[0]);
+  const read = [
+    ...Object.values(set).flatMap((value) => (typeof value === "string" ? templateParts(value) : [])),
+    ...Object.values(compute).flatMap((source) => expressionsOf(context).reads(source, FIELD_EXPRESSION)),
+  ];
+
+  return [...hash, ...mask, ...remove].flatMap((name) => {
+    const [column] = parsePattern(name);
+    if (typeof column !== "string") return [];
+
+    // A field that already has the name is hidden too, unless the step renames it.
+    const oldNames = Object.keys(rename).filter((from) => rename[from] === column);
+    const received = Object.hasOwn(rename, column) && oldNames.length > 0 ? oldNames : [...oldNames, column];
+    // The source need not have a field that the step creates from others.
+    const isOptional = assigned.includes(column) && !read.includes(payloadPart([column]));
+    return [{ name, paths: received.map((field) => [field]), isOptional }];
+  });
 }
 
 /** The fields and metadata keys that the settings expect in a received message. */

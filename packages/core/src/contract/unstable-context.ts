@@ -30,7 +30,7 @@ declare module "../plugin.ts" {
     readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
     /** The route's `allow_fault_injection`. */
     readonly allowFaultInjection: boolean;
-    /** Set if a missing field fails the route, as in a copy. It then has at least one of its members. */
+    /** Which missing fields fail the route. Absent outside a route. */
     readonly fieldChecks?: FieldChecks | undefined;
   }
 

@@ -47,7 +47,7 @@ export interface ConnectionSettings extends RouteContext {
   readonly fieldChecks: FieldChecks["atEnd"];
   readonly stopRequest: () => Closing["stopRequest"];
   /** See `RouteRunOptions.requireColumns`. */
-  readonly requireColumns: boolean;
+  readonly requireColumns: FieldChecks["columns"];
   /** See `RouteRunOptions.failIfStuck`. */
   readonly failIfStuck: boolean;
   /** By path; outlives the connection. */
@@ -161,7 +161,7 @@ export class Connection {
 
   /** Moves messages until something ends the connection. After an orderly end, it flushes and commits a load. Never rejects. */
   async run(): Promise<ConnectionEnd> {
-    const error = this.scope.fieldChecks?.atStart?.size ? await this.checkColumns() : undefined;
+    const error = this.scope.fieldChecks?.atStart.size ? await this.checkColumns() : undefined;
     let end: ConnectionEnd = error ? { reason: "failed", error } : await this.startPump().run();
 
     if (!isFailure(end) && !this.aborting.signal.aborted) end = await this.flush(end);
@@ -245,7 +245,7 @@ export class Connection {
       reentries: this.reentries,
       handlerWrappers: new Map(),
       guarded: new GuardedKeys(bridge.log),
-      fieldChecks: fieldChecksFor(settings),
+      fieldChecks: { columns: settings.requireColumns, atStart: new Set(), atEnd: settings.fieldChecks },
       onMiddlewareFailed: (error, path) => {
         if (!this.pump) this.failedMiddlewares.set(error, path);
       },
@@ -445,11 +445,6 @@ function statusOf(endpoint: Consumer | Publisher | undefined): EndpointStatus | 
   } catch (error) {
     return { healthy: false, target: "", error: describeError(error) };
   }
-}
-
-function fieldChecksFor({ requireColumns, fieldChecks: atEnd }: ConnectionSettings): FieldChecks | undefined {
-  if (!requireColumns && !atEnd) return undefined;
-  return { atStart: requireColumns ? new Set() : undefined, atEnd };
 }
 
 /** Whether a middleware or a nested endpoint lies between the route and its sink. */

@@ -44,8 +44,11 @@ export interface RouteRunOptions {
    * it fails only if a message has a nearly equal name, or the field is to be hidden.
    */
   readonly requireFields?: boolean | "typos";
-  /** The route fails before it reads if a middleware names a field that the input's description lacks. */
-  readonly requireColumns?: boolean;
+  /**
+   * The names that fail the route if the input's description lacks them: all that middlewares name, those that they hash,
+   * mask or remove, or none. Default: `hidden`.
+   */
+  readonly requireColumns?: "all" | "hidden" | "none";
   /** Enables `Route.inject` and `Route.reentry`. */
   readonly interactive?: boolean;
   /** A route with a `schedule` runs once, as soon as no replica runs it, and ends with the result. */
@@ -318,7 +321,7 @@ export class RouteRun {
       capacityChanged: new Wakeup(),
 
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
-      requireColumns: run.requireColumns ?? false,
+      requireColumns: run.requireColumns ?? "hidden",
       interactive: run.interactive ?? false,
       failIfStuck: run.failIfStuck ?? false,
 

@@ -41,8 +41,14 @@ export class StageRunner {
     return this.closing.signal;
   }
 
-  /** Returns a promise only if the stage does. */
+  /** Returns a promise only if the stage or its watch does. */
   process(batch: MessageBatch, max: number, signal?: AbortSignal): MaybePromise<StageResult> {
+    const checked = this.stage.watch?.checkHidden(batch);
+    if (isPromise(checked)) return checked.then(() => this.processChecked(batch, max, signal));
+    return this.processChecked(batch, max, signal);
+  }
+
+  private processChecked(batch: MessageBatch, max: number, signal?: AbortSignal): MaybePromise<StageResult> {
     this.stage.watch?.inspect(batch);
     const result = this.call(max, signal, (call) => this.stage.process(batch, call));
     const { context } = this;
