@@ -123,6 +123,7 @@ export { FieldWatch, listsAllFields, templateReferences } from "./field-watch.ts
 export { decimal, type FieldMeta, MAX_TIMER_MS } from "./fields.ts";
 export { DEFAULT_MODES, type FileModes, fileModes, PRIVATE_MODES } from "./file-modes.ts";
 export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./inference/cell-misfits.ts";
+export { isOpenEnded } from "./inference/prefix.ts";
 export { prevailingType } from "./inference/stored-type.ts";
 export { joinBatches } from "./join-batches.ts";
 export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";

@@ -1,16 +1,17 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { recordingLogger } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";
 import { ColumnRows } from "../src/sink/column-rows.ts";
+import type { FieldTypes } from "../src/sink/convert.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
 const verifySchema = async () => {};
 const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({ name, type: "text", generated: false }));
 
 /** Records the written rows and the number of prepared statements. */
-function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: string[] } {
+function rowsOf(key: readonly string[] = [], types?: FieldTypes): { rows: ColumnRows; prepared: string[] } {
   const prepared: string[] = [];
   const prepare = async (some: readonly ColumnInfo[]): Promise<PreparedInsert> => {
     prepared.push(some.map(({ name }) => name).join());
@@ -24,6 +25,7 @@ function rowsOf(key: readonly string[] = []): { rows: ColumnRows; prepared: stri
   const rows = new ColumnRows({
     columns,
     key,
+    ...(types && { types }),
     extra: undefined,
     prepare,
     target: "t",
@@ -50,6 +52,27 @@ function slab(payloads: readonly Buffer[], between: Buffer): MessageBatch {
 const GOOD = Buffer.from('{"id":1,"a":"é"}');
 const BAD = Buffer.concat([Buffer.from('{"id":2,"a":"'), Buffer.from([0xc3]), Buffer.from('"}')]);
 const ALSO_GOOD = Buffer.from('{"id":3,"a":"x"}');
+
+it("checks the schema for a field without a column only when it has a value", async () => {
+  const { rows } = rowsOf([], {
+    described: new Map(),
+    inferred: new Map(),
+    untyped: false,
+    stringRule: "times",
+    rejectsRounding: false,
+    isStrict: true,
+    skipsNulls: true,
+  });
+  const verify = vi.fn(verifySchema);
+  const build = (...values: string[]) =>
+    rows.build(batchOf(values.map((value) => new Message(`{"id":1,"temp":${value}}`))), verify);
+
+  for (let batch = 0; batch < 2; batch++) expect((await build("null", "null")).failed.size).toBe(0);
+  expect(verify).not.toHaveBeenCalled();
+
+  expect([...(await build("null", "9.5", "null")).failed.keys()]).toEqual([1]);
+  expect(verify).toHaveBeenCalledOnce();
+});
 
 describe("rows of JSON objects", () => {
   const batches: Record<string, MessageBatch> = {

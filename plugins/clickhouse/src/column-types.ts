@@ -118,6 +118,14 @@ export function leafType(type: ColumnType): ColumnType {
   return type.kind === "array" ? leafType(type.element) : type;
 }
 
+/** A decimal without a precision gets the same digits as in MySQL. */
+export function digitsOf({ precision, scale = 0 }: Extract<ColumnType, { kind: "decimal" }>): {
+  precision: number;
+  scale: number;
+} {
+  return precision === undefined ? { precision: 65, scale: 30 } : { precision, scale };
+}
+
 export function clickHouseType(type: ColumnType, nullable: boolean): string {
   if (type.kind === "array") return `Array(${clickHouseType(type.element, true)})`;
   if (nullable) return `Nullable(${clickHouseType(type, false)})`;
@@ -129,7 +137,7 @@ export function clickHouseType(type: ColumnType, nullable: boolean): string {
     case "float":
       return `Float${type.bits}`;
     case "decimal": {
-      const { precision = Infinity, scale = 0 } = type;
+      const { precision, scale } = digitsOf(type);
       return precision > MAX_DECIMAL_DIGITS || scale < 0 || scale > precision
         ? "String"
         : `Decimal(${precision}, ${scale})`;

@@ -277,7 +277,8 @@ class RowWriter implements Writer<Row> {
     const converters = new Map(sources.map((source) => [source, rowConverter(source, table, ruleOf(source), target)]));
     const arrays = [...table.columns.values()].filter(({ type }) => type.startsWith("Array("));
     const fillsArrays = arrays.length > 0 && this.context.config.nullable_arrays === "array";
-    const named = this.schema ? records.map((row) => withNamedFields(row, table)) : records;
+    const { schema } = this;
+    const named = schema ? records.map((row) => withColumnFields(row, table, schema)) : records;
     const rows = named.map((row) => (fillsArrays ? this.withEmptyArrays(row, arrays) : row));
     const problems = rows.map((record, i) => {
       const convert = converters.get(record.source);
@@ -347,8 +348,9 @@ function mayEscapeSurrogate(json: Buffer): boolean {
   return json.includes(BACKSLASH) && (json.includes("\\ud") || json.includes("\\uD"));
 }
 
-function withNamedFields(row: Row, { columns }: Table): Row {
-  const fields = withColumnNames(row.fields, columns);
+/** Gives the fields the names of their columns, and removes those that wait for one. */
+function withColumnFields(row: Row, table: Table, schema: TableSchema): Row {
+  const fields = schema.withoutPendingFields(table, row.source, withColumnNames(row.fields, table.columns));
   return fields === row.fields ? row : { ...row, fields, bytes: undefined };
 }
 

@@ -11,16 +11,16 @@ import {
   stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
-import { creationLog } from "@mqb/sdk/unstable";
+import { creationLog, isOpenEnded } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { columnName, MAX_NAME_BYTES, withColumnNames } from "./column-names.ts";
-import { columnDefinition, leafType, neutralType } from "./column-types.ts";
+import { columnDefinition, digitsOf, leafType, neutralType } from "./column-types.ts";
 import { type Config, targetOf } from "./config.ts";
 import { isAlterForbidden } from "./errors.ts";
 import { safeKey } from "./foreign-sql.ts";
 import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } from "./inferred-columns.ts";
-import type { Column, Table } from "./table.ts";
+import { type Column, skipsUnknownFields, type Table } from "./table.ts";
 import { describedColumn } from "./write-values.ts";
 
 /** For each table that is known to exist, whether it has `OWNER_MARK`. It survives reconnects. */
@@ -47,6 +47,8 @@ export class TableSchema {
   private readonly context: ConnectorContext<Config, Client>;
   private readonly appliesChanges: boolean;
   private readonly owned: Map<string, boolean>;
+  /** A field whose type must be inferred gets no column while it is null. */
+  private readonly waitsForValues: boolean;
   /** The first rows of the input, until the table exists. */
   private prefix: readonly Sample[] = [];
 
@@ -54,6 +56,10 @@ export class TableSchema {
     this.context = context;
     this.appliesChanges = appliesChanges;
     this.owned = context.session.ensure(OWNED_TABLES, () => new Map());
+
+    const { client, config } = context;
+    const addsColumns = !config.columns && !config.load_mode && !skipsUnknownFields(client.settings);
+    this.waitsForValues = addsColumns && isOpenEnded(context);
   }
 
   /** Reads the comment of a table that exists. `ensure` then never creates it. */
@@ -65,6 +71,21 @@ export class TableSchema {
 
   owns(name: string): boolean {
     return this.owned.get(name) === true;
+  }
+
+  /**
+   * Removes the null fields that wait for their column, so that their first value chooses its type.
+   * Returns `fields` itself if it has none.
+   */
+  withoutPendingFields(table: Table, source: TableDescription | undefined, fields: JsonObject): JsonObject {
+    if (!this.waitsForValues || !this.owns(table.name)) return fields;
+
+    let remaining: Map<string, JsonValue> | undefined;
+    for (const [name, value] of fields) {
+      if (value === null && !table.columns.has(name) && !describedColumn(source, name))
+        (remaining ??= new Map(fields)).delete(name);
+    }
+    return remaining ?? fields;
   }
 
   /** Call it before `ensure` if all messages go to one table, so that its types do not depend on the batch size. */
@@ -105,7 +126,7 @@ export class TableSchema {
     const rows = samples.map(named);
     const isOwned = this.owns(table.name);
 
-    const added = isOwned && !table.skipsUnknownFields ? newFields(source, rows, table.columns.keys()) : [];
+    const added = isOwned && !table.skipsUnknownFields ? this.newColumns(source, rows, table.columns.keys()) : [];
     for (const name of added) {
       const definition = this.defineColumn(name, source, rows, true);
       await this.alter(table, `ADD COLUMN IF NOT EXISTS ${definition}`, signal);
@@ -125,6 +146,19 @@ export class TableSchema {
       isChanged = true;
     }
     return isChanged;
+  }
+
+  private newColumns(
+    source: TableDescription | undefined,
+    rows: readonly Sample[],
+    existing: Iterable<string>,
+  ): string[] {
+    const names = newFields(source, rows, existing);
+    if (!this.waitsForValues) return names;
+
+    return names.filter(
+      (name) => describedColumn(source, name) || valuesOf(rows, name).some((value) => value !== null),
+    );
   }
 
   private async alter(table: Table, action: string, signal: AbortSignal): Promise<void> {
@@ -172,7 +206,7 @@ export class TableSchema {
     // A log of changes has many rows per key.
     const plainKey = hasEvents ? [] : (source?.primaryKey ?? []).map(columnName);
     const key = isVersioned ? this.changeKey(source, rows) : plainKey;
-    const names = newFields(source, rows, []);
+    const names = this.newColumns(source, rows, []);
     // Without rows, the fields that a partial description lacks would never get their columns.
     if (!key || names.length === 0 || (rows.length === 0 && source?.partial)) return undefined;
     const missing = key.find((name) => !names.includes(name));
@@ -358,7 +392,7 @@ function outgrown(column: Column, { type }: ColumnDescription): ColumnType | und
   if (stored.kind === "integer" && type.kind === "integer")
     return type.bits > stored.bits && (stored.unsigned || !type.unsigned) ? type : undefined;
   if (stored.kind !== "decimal" || type.kind !== "decimal") return undefined;
-  const { precision = 0, scale = 0 } = type;
+  const { precision, scale } = digitsOf(type);
   const isWider = scale >= stored.scale! && precision - scale >= stored.precision! - stored.scale!;
   return isWider && precision > stored.precision! ? type : undefined;
 }

@@ -34,12 +34,11 @@ export interface Table {
 
 export async function loadTable(client: Client, name: string, isLenient: boolean, signal: AbortSignal): Promise<Table> {
   const settings = { ...(isLenient ? {} : STRICT_SETTINGS), ...client.settings };
-  const isEnabled = (setting: string) => /^(?:1|true)$/i.test(settings[setting] ?? "1");
   const { timezone } = client.server;
   const options = {
     timezone,
     isLenient,
-    nullAsDefault: isEnabled("input_format_null_as_default"),
+    nullAsDefault: isEnabled(settings["input_format_null_as_default"] ?? "1"),
     wideDates: client.server.wideDates === 1,
   };
   const columns = new Map<string, Column>();
@@ -58,8 +57,17 @@ export async function loadTable(client: Client, name: string, isLenient: boolean
     timezone,
     isLenient,
     settings,
-    skipsUnknownFields: isEnabled("input_format_skip_unknown_fields"),
+    skipsUnknownFields: isEnabled(settings["input_format_skip_unknown_fields"] ?? "1"),
   };
+}
+
+/** Whether the user's settings ask to omit the fields that have no column. */
+export function skipsUnknownFields(settings: Settings): boolean {
+  return isEnabled(settings["input_format_skip_unknown_fields"] ?? "0");
+}
+
+function isEnabled(setting: string): boolean {
+  return /^(?:1|true)$/i.test(setting);
 }
 
 /** Returns a field of the row that would be lost because the table has no column for it. */
@@ -89,13 +97,16 @@ export function validateRow(table: Table, row: JsonObject, target: string): MqbE
 
 function hintFor({ name, type }: Column, value: JsonValue): string | undefined {
   if (type.startsWith("Array(")) return ARRAY_HINT;
-  if (typeof value === "string") return conventionHint(name, value, /Date/.test(type) ? "time" : "number");
+
+  const convention = typeof value === "string" && conventionHint(name, value, /Date/.test(type) ? "time" : "number");
+  if (convention) return convention;
+  if (/Decimal/.test(type)) return "create the table yourself, or alter it, with a wider type for this column";
   return value instanceof JsonNumber && /DateTime/.test(type) ? unixTimeHint(name, value.text) : undefined;
 }
 
 export function misfit({ name, type }: Column, problem: string, target: string, hint?: string): MqbError {
   return errors.REJECTED(
     { target, reason: `the field "${name}" does not fit ${type}: ${problem}` },
-    { hint: hint ?? "change the column's type, or convert the field with a transform middleware" },
+    { hint: hint ?? `convert the field with the step '|edit?compute.${name}=EXPRESSION'` },
   );
 }

@@ -18,7 +18,7 @@ const COLUMNS: [ColumnType, string, string, string][] = [
     "Nullable(Decimal(30, 2))",
     "12345678901234567890.25",
   ],
-  [{ kind: "decimal" }, '"1.50"', "Nullable(String)", "1.50"],
+  [{ kind: "decimal" }, '"1.50"', "Nullable(Decimal(65, 30))", "1.5"],
   [{ kind: "binary" }, '"\\\\x6162"', "Nullable(String)", "ab"],
   [{ kind: "date" }, '"1931-04-05"', "Nullable(Date32)", "1931-04-05"],
   [
@@ -64,7 +64,7 @@ it("creates a table from the input's description, and describes it again", async
   onTestFinished(() => source.close());
   const [described] = await source.describe!();
   expect(described!.columns.map(({ type }) => type.kind).join(" ")).toBe(
-    "integer boolean float decimal string binary date timestamp json json",
+    "integer boolean float decimal decimal binary date timestamp json json",
   );
 });
 

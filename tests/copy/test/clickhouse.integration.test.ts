@@ -1,11 +1,19 @@
 import { writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { clickhouseDatabase, expectTail, fieldOf, postgresDatabase, SLOWLY, whileWriting } from "./databases.ts";
+import {
+  clickhouseDatabase,
+  expectTail,
+  fieldOf,
+  mysqlDatabase,
+  postgresDatabase,
+  SLOWLY,
+  whileWriting,
+} from "./databases.ts";
 import { createShell, recipe } from "./shell.ts";
 
 const command = recipe("connectors/clickhouse");
-const [ch, pg] = await Promise.all([clickhouseDatabase(), postgresDatabase()]);
-const setUp = () => createShell({ CH: ch.url, PG: pg.url });
+const [ch, pg, my] = await Promise.all([clickhouseDatabase(), postgresDatabase(), mysqlDatabase()]);
+const setUp = () => createShell({ CH: ch.url, PG: pg.url, MY: my.url });
 
 it("loads a file, and replaces the rows only if all are valid", async () => {
   const { dir, succeed, run } = await setUp();
@@ -70,6 +78,43 @@ it("creates Array columns, and selects rows and columns", async () => {
   ]);
   const { lines } = await succeed('mqb copy "$CH/tagged?where=id < 3&select_columns=n&cursor_column=n" - --last 2');
   expect(lines).toEqual(['{"n":null}', '{"n":5}']);
+});
+
+it("stores a decimal without a precision as a number, and rejects one that does not fit", async () => {
+  const { run, succeed } = await setUp();
+  await pg.run("CREATE TABLE prices (price numeric); INSERT INTO prices VALUES (9.5), (100)");
+  await succeed('mqb copy "$PG?table=prices" "$CH?table=prices"');
+  expect(await ch.run("SELECT max(price), sum(price) FROM prices")).toEqual(["100,109.5"]);
+
+  await succeed('mqb copy "$PG?query=select sum(price) as total from prices" "$CH?table=totals"');
+  expect(await ch.run("SELECT toTypeName(total), total FROM totals")).toEqual(["Nullable(Decimal(65, 30)),109.5"]);
+
+  const rejected = await run('mqb copy "$PG?query=select 1e-31 as total" "$CH?table=totals"');
+  expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("create the table yourself") });
+});
+
+it("converts a zero date to null", async () => {
+  const { run, succeed } = await setUp();
+  await my.run(`SET sql_mode = ''; CREATE TABLE people (id int PRIMARY KEY, d date);
+    INSERT INTO people VALUES (1, '0000-00-00'), (2, '2026-01-02'), (3, NULL)`);
+  const rejected = await run('mqb copy "$MY?table=people" "$CH?table=unconverted"');
+  expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("|edit?compute.d=") });
+
+  await succeed(command("0000-00-00"));
+  expect(await ch.run("SELECT toTypeName(d), d FROM people ORDER BY id")).toEqual(
+    ["\\N", "2026-01-02", "\\N"].map((value) => `Nullable(Date32),${value}`),
+  );
+});
+
+it("removes the fraction of a time for a DateTime column", async () => {
+  const { dir, run, succeed } = await setUp();
+  await ch.run("CREATE TABLE visits (ts DateTime('UTC')) ENGINE = MergeTree ORDER BY ts");
+  await dir.write("visits.jsonl", '{"ts":"2026-01-02T03:04:05.123Z"}\n');
+  const rejected = await run('mqb copy visits.jsonl "$CH?table=visits"');
+  expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("|edit?compute.ts=") });
+
+  await succeed(command("ts[0:18]"));
+  expect(await ch.run("SELECT ts FROM visits")).toEqual(["2026-01-02 03:04:05"]);
 });
 
 it("exports a table, its last rows and its new rows", async () => {

@@ -18,6 +18,21 @@ export function stringRuleOf(
 }
 
 /**
+ * Whether the first messages cannot stand for the whole input: the route keeps running, a later run continues it, or it
+ * cannot read ahead in a broker. A field that was only null so far then gets its column with its first value.
+ */
+export function isOpenEnded({
+  drain,
+  routeInput,
+  tables,
+}: Pick<OpenContext, "drain" | "routeInput" | "tables">): boolean {
+  if (!drain || (routeInput?.advances && !routeInput.isPipe)) return true;
+
+  const isBroker = routeInput?.system !== undefined;
+  return isBroker && (routeInput.changes || tables.peekInput === undefined);
+}
+
+/**
  * Returns the payloads of the first 10,000 messages, or of the first 8 MiB. Call it in the first `send`; they are valid until that ends.
  * @param context Pass `{}` if the sink distributes its messages over several tables.
  * @param batch The batch of that `send`. It is all that has arrived if the route cannot read ahead, as with a live source.

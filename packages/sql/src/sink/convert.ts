@@ -30,6 +30,8 @@ export interface FieldTypes {
   readonly rejectsAllRounding?: boolean;
   /** Reject a string that the database would reinterpret, and a field without a column. */
   readonly isStrict: boolean;
+  /** A field that is neither described nor has a column counts as absent if it is null. */
+  readonly skipsNulls?: boolean;
   /** Set if the sink adds columns. Returns the error for a record with fields that still have none. */
   readonly rejectFields?: ((fields: readonly string[]) => unknown) | undefined;
 }

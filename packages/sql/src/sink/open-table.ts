@@ -300,6 +300,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     table,
     sourceTables,
     addsColumns: config.auto_create_table === true,
+    clearedColumns: () => sink.schema.clearedColumns(info),
     isForwarded: context.routeInput?.forwardsChanges,
     usesJournal:
       !isOneTimeCopy(context) && !(context.acks.positionLink?.isIntact && storedPositionsOf(config, context)),

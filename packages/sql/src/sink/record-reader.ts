@@ -92,21 +92,24 @@ export class RecordReader {
     return `{${fields.join(",")}}`;
   }
 
-  /** False if a migration may have added a column for one of the fields. */
+  /** False if a field of the current record needs a column, or a migration may have added one for it. */
   isVerified(mapping: Mapping): boolean {
-    return mapping.unmapped.length === 0 || this.verified.has(mapping);
+    const { unmapped } = mapping;
+    return unmapped.length === 0 || this.verified.has(mapping) || unmapped.every((member) => this.isSkipped(member));
   }
 
   /** Confirms that the unmapped fields of the current record have no column. Throws if the schema has changed. */
   async verify(mapping: Mapping, verifySchema: () => Promise<void>): Promise<void> {
-    const names = mapping.unmapped
+    const present = mapping.unmapped.filter((member) => !this.isSkipped(member));
+    const names = present
       .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH))
       .filter((name) => !this.unknownFields.has(name));
     if (names.length > 0) await verifySchema();
     if (names.length > 0 && this.setup.extra === undefined) this.rejectUnknown(names);
     if (this.unknownFields.size > MAX_UNKNOWN_FIELDS) this.unknownFields.clear();
     for (const name of names) this.unknownFields.add(name);
-    this.verified.add(mapping);
+    // Another record with this mapping may have a value for a skipped field.
+    if (present.length === mapping.unmapped.length) this.verified.add(mapping);
     if (names.length > 0 && this.setup.extra === undefined)
       this.setup.warnings.warn(
         `the table has no column for ${names.slice(0, 20).join(", ")}: such fields are omitted; add the column or set extra_column`,
@@ -138,6 +141,15 @@ export class RecordReader {
     const json =
       member < 0 ? "null" : this.bytes.toString("utf8", this.members.starts[member], this.members.ends[member]);
     return json === "null" ? undefined : json;
+  }
+
+  /** Whether an unmapped member of the current record counts as absent. See `FieldTypes.skipsNulls`. */
+  private isSkipped(member: number): boolean {
+    const { types } = this.setup;
+    if (!types?.skipsNulls) return false;
+
+    const { starts, shape } = this.members;
+    return kindAt(this.bytes, starts[member]!) === FieldKind.null && !types.described.has(shape.names[member]!);
   }
 
   private rejectUnknown(names: readonly string[]): void {

@@ -42,8 +42,16 @@ export async function mongoSource(plan: Plan, record: (text: string) => void): P
         await source.delete(key);
         return source.insert({ ...row, ...changes });
       }
-      record(`update ${key} ${JSON.stringify(changes)}`);
-      await collection.updateOne(byKey(key), { $set: changes });
+
+      // A null removes its field, unless the target has the user's columns, which would keep their values.
+      const entries = Object.entries(changes);
+      const removed = entries.filter(([, value]) => value === null && !plan.isPrepared);
+      const update = {
+        $set: Object.fromEntries(entries.filter((entry) => !removed.includes(entry))),
+        $unset: Object.fromEntries(removed.map(([name]) => [name, true as const])),
+      };
+      record(`update ${key} ${JSON.stringify(update)}`);
+      await collection.updateOne(byKey(key), update);
     },
     async delete(key) {
       record(`delete ${key}`);

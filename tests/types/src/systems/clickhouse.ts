@@ -99,6 +99,8 @@ export const clickhouse: System = {
     (sourceType === "INT" && value?.kind !== "number") ||
     (sourceType === "TIMESTAMP" && !matches(value, ["timestamp"], /:\d\d$/)) ||
     matches(value, ["number"], /nan|inf/i) ||
+    // A decimal without a precision gets 35 digits before the point and 30 after it.
+    (/^numeric$/i.test(sourceType) && matches(value, ["number", "float64"], /e-40|e\+?300|\.\d{31}/)) ||
     matches(value, ["timestamp"], /^(?!(?:19|2[0-2])\d\d-)|-00/),
   async open(name) {
     await query(`CREATE DATABASE ${name}`);

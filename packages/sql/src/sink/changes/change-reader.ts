@@ -63,6 +63,8 @@ export interface ChangeSetup extends RecordSetup {
   readonly usesJournal: boolean;
   /** New fields become columns. */
   readonly addsColumns?: boolean | undefined;
+  /** See `TableSchema.clearedColumns`. */
+  readonly clearedColumns: () => Promise<ReadonlySet<ColumnInfo> | undefined>;
   /** The input reads events that its senders have written. */
   readonly isForwarded?: boolean | undefined;
 }
@@ -76,6 +78,9 @@ export class ChangeReader {
   private readonly looseKey: ColumnInfo | undefined;
   private readonly encoders: ReadonlyMap<ColumnInfo, Encoder>;
   private readonly encoded = new EncodedRow();
+  /** What an absent field does to each column. Set by `prepare`; both lists are empty if all events have the same fields. */
+  private onAbsence: { readonly cleared: readonly ColumnInfo[]; readonly kept: readonly ColumnInfo[] } | undefined;
+  private hasWarnedOfKept = false;
 
   constructor(setup: ChangeSetup) {
     this.setup = setup;
@@ -84,6 +89,19 @@ export class ChangeReader {
     this.keyColumns = setup.columns.filter(({ name }) => setup.key.includes(name));
     this.looseKey = this.keyColumns.find(({ ignoresCase }) => ignoresCase);
     this.encoders = new Map(setup.columns.map((column) => [column, setup.table.encoder(column)]));
+  }
+
+  /** Call it before `read`. It queries the database only once, because a changed table gets a new reader. */
+  async prepare(): Promise<void> {
+    if (this.onAbsence) return;
+
+    const { columns, key, clearedColumns } = this.setup;
+    const cleared = await clearedColumns();
+    const candidates = cleared ? columns.filter(({ name, generated }) => !generated && !key.includes(name)) : [];
+    this.onAbsence = {
+      cleared: candidates.filter((column) => cleared?.has(column)),
+      kept: candidates.filter((column) => !cleared?.has(column)),
+    };
   }
 
   /** Throws a permanent error for an event that cannot be applied. */
@@ -107,8 +125,8 @@ export class ChangeReader {
     const position = event.position ?? (isAppended ? `${event.order} ${batch.at(index).id}` : undefined);
     if (position === undefined) return { ...change, order: event.order };
 
-    // An event counts as new if it is replayed through another transform or into a table with more columns.
-    const identity = `${event.table}\0${position}\0${change.type === "write" ? change.row.size : 0}\0`;
+    // An event counts as new if it is replayed through another transform, or if the table now has a column for more of its values.
+    const identity = `${event.table}\0${position}\0${change.type === "write" ? countValues(change.row) : 0}\0`;
     const digest = hash("sha256", Buffer.concat([Buffer.from(identity), batch.payload(index)]), "buffer");
     // If the transport has no stable ids, equal envelopes of Debezium get equal positions.
     const mayShareDigest = event.position !== undefined && batch.metadata(index).has("debezium.source");
@@ -173,6 +191,7 @@ export class ChangeReader {
     // A table that gains columns as they appear may not have an omitted one yet.
     const mayLackColumn = this.setup.addsColumns === true && event?.requiresRow === true && !!event.unchanged?.length;
     const isPartial = this.omitUnchanged(row, event?.unchanged ?? []) || mayLackColumn;
+    if (event) this.clearAbsent(row, event);
     const key = this.keyOf(row);
     const keyText = this.setup.key.map((name) => payloads.jsonOf(mapping, name)).join();
     const previous = event && this.previousKey(batch, index, event, mapping, key);
@@ -200,6 +219,24 @@ export class ChangeReader {
     // A transform may have turned the absent field into null.
     for (const column of columns) if (column && row.get(column) === null) row.delete(column);
     return columns.some((column) => column && !row.has(column));
+  }
+
+  /** An event is the whole row, so a field that it neither has nor lists as unchanged was removed at the source. */
+  private clearAbsent(row: Map<ColumnInfo, Bound>, { operation, unchanged = [] }: ChangeEvent): void {
+    const { cleared = [], kept = [] } = this.onAbsence ?? {};
+    const unchangedColumns = unchanged.map((name) => this.payloads.map.find(name));
+    // A handler may have renamed an unchanged field, so any absent column could hold its value.
+    if (unchangedColumns.includes(undefined)) return;
+
+    const isAbsent = (column: ColumnInfo): boolean => !row.has(column) && !unchangedColumns.includes(column);
+    for (const column of cleared) if (isAbsent(column)) row.set(column, null);
+
+    if (this.hasWarnedOfKept || operation !== "update" || !kept.some(isAbsent)) return;
+    this.hasWarnedOfKept = true;
+    const names = kept.map(({ name }) => name).slice(0, 20);
+    this.setup.warnings.warn(
+      `a field that is absent from an update keeps its stored value in the columns that mqb did not create (${names.join(", ")}); to clear such a column, set its field to null`,
+    );
   }
 
   private previousKey(
@@ -264,6 +301,12 @@ export class ChangeReader {
     reader.write(this.encoded, mapping);
     return new Map(mapping.columns.map((column, i) => [column, values[i]]));
   }
+}
+
+function countValues(row: Row): number {
+  let count = 0;
+  for (const value of row.values()) if (value !== null) count++;
+  return count;
 }
 
 function unquoted(json: string | undefined): unknown {

@@ -48,6 +48,7 @@ export class ChangeWriter {
       if (await pipe.write(batch, attempt)) return;
     }
     const journal = this.setup.usesJournal ? await this.currentJournal(signal) : undefined;
+    await this.reader.prepare();
     const valid = new Map<number, Change>();
     for (let i = 0; i < batch.length; i++) {
       try {

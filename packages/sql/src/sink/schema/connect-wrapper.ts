@@ -6,7 +6,8 @@ const HEAD_BYTES = 128;
 
 /** Whether these messages come from Kafka Connect's JsonConverter. Their two fields are not the columns of their rows. */
 export function isConnectWrapper(batch: MessageBatch, { fields, indices }: RecordGroup): boolean {
-  if (fields.length !== 2 || fields[1] !== "payload") return false;
+  // A group may omit a `payload` that is null.
+  if (fields.length > 2 || (fields[1] ?? "payload") !== "payload") return false;
   return START.test(asBuffer(batch.payload(indices[0]!)).toString("latin1", 0, HEAD_BYTES));
 }
 

@@ -7,7 +7,7 @@ import { allowingNulls } from "../unstorable.ts";
 import { isConnectWrapper } from "./connect-wrapper.ts";
 import type { TableDdl } from "./ddl.ts";
 import type { TableFields } from "./fields.ts";
-import { groupByFields, keyType, type RecordGroup } from "./infer.ts";
+import { keyType, type RecordGroup } from "./infer.ts";
 import { ColumnNames } from "./names.ts";
 import type { TableOwnership } from "./ownership.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
@@ -34,7 +34,7 @@ export class TableCreator {
     if (batch) await this.fields.inferPrefix(batch);
     const ddl = await this.fields.ddl();
     const primaryKey = this.primaryKey(batch);
-    const groups = batch ? groupByFields(batch).filter((group) => !isConnectWrapper(batch, group)) : [];
+    const groups = batch ? this.fields.group(batch).filter((group) => !isConnectWrapper(batch, group)) : [];
     const textFields = this.fields.findOverflows(batch, primaryKey);
     // The server has limits that depend on the types. If the whole batch exceeds one, the first valid message defines the table.
     const attempts = groups.length > 1 ? [groups, ...groups.map((group) => [group])] : [groups];
@@ -77,7 +77,7 @@ export class TableCreator {
       creationLog(context.log).info(`created the schema ${table.schema} for ${target}`);
 
     const fieldColumns = description.columns.filter(({ name }) => name !== config.extra_column);
-    const isMarked = await this.ownership.recordInferred(description.columns, true);
+    const isMarked = await this.ownership.recordColumns(description.columns, true);
     const named = {
       columns: this.fields.withColumnNames(description.columns, ddl.dialect),
       primaryKey: description.primaryKey.map((field) => this.fields.columnName(field, ddl.dialect)),
@@ -118,8 +118,7 @@ export class TableCreator {
       for (const name of group.fields) if (this.fields.isDescribed(name) || added.includes(name)) fields.add(name);
     }
     const untypedFields = batch ? [] : this.fields.untypedFields;
-    // Without rows, a header still defines a table of strings, but the type of a computed field is unknown.
-    if (untypedFields.length > 0 && !this.fields.source!.untyped) return [];
+    if (untypedFields.length > 0 && !this.fields.isHeaderEnough) return [];
     this.fields.addDescribed(names, untypedFields);
     for (const name of untypedFields) fields.add(name);
     this.fields.sample(batch, admitted, fields);

@@ -11,13 +11,14 @@ import {
   stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
+import { isOpenEnded, listsAllFields } from "@mqb/sdk/unstable";
 import type { SchemaDialect } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { shortColumnName } from "../column-map.ts";
-import { isTemplated } from "../mode.ts";
+import { type ColumnMap, shortColumnName } from "../column-map.ts";
+import { isLoad, isTemplated } from "../mode.ts";
 import { MAX_NAME_LENGTH } from "../record-reader.ts";
 import { TableDdl } from "./ddl.ts";
-import { forEachValue, type RecordGroup } from "./infer.ts";
+import { forEachValue, groupByFields, type RecordGroup } from "./infer.ts";
 import type { ColumnNames, FieldProblem } from "./names.ts";
 import { asText, hasNanoseconds, overflowingColumns } from "./overflow.ts";
 import type { SchemaSetup, SchemaState } from "./setup.ts";
@@ -55,6 +56,36 @@ export class TableFields {
 
   isDescribed(field: string): boolean {
     return this.source?.columns.some(({ name }) => name === field) ?? false;
+  }
+
+  /** Whether the description has the type of every field. */
+  get isFullyDescribed(): boolean {
+    return this.source !== undefined && !this.source.untyped && !this.source.partial;
+  }
+
+  /** Whether two messages can have different fields, as documents can. */
+  get mayVary(): boolean {
+    return this.source === undefined || !listsAllFields(this.source);
+  }
+
+  /** Whether a field without a column counts as absent while it is null, so that its first value chooses the type. */
+  get waitsForValues(): boolean {
+    const { config, context } = this.setup;
+    const addsColumns = config.auto_create_table === true && config.extra_column == null && !isLoad(config, context);
+    return addsColumns && isOpenEnded(context);
+  }
+
+  /** Without rows, a header defines a table of strings, unless rows may follow. The type of a computed field stays unknown. */
+  get isHeaderEnough(): boolean {
+    return this.source?.untyped === true && !this.waitsForValues;
+  }
+
+  /** Groups the messages by the fields that need a column. See `waitsForValues`. */
+  group(batch: MessageBatch, existing?: ColumnMap): RecordGroup[] {
+    if (!this.waitsForValues) return groupByFields(batch);
+
+    const hasType = (field: string) => this.isDescribed(field) || this.state.prefix?.get(field)?.hasValues;
+    return groupByFields(batch, (field) => !existing?.find(field) && !hasType(field));
   }
 
   get stringRule(): StringRule {
@@ -95,8 +126,7 @@ export class TableFields {
   /** Infers the initial types, if the route can read ahead for this table. Call it with the first batch. */
   async inferPrefix(batch: MessageBatch): Promise<void> {
     const { config, context } = this.setup;
-    const isFullyDescribed = this.source !== undefined && !this.source.untyped && !this.source.partial;
-    if (this.state.prefix || isFullyDescribed || this.hasChanges || isTemplated(config)) return;
+    if (this.state.prefix || this.isFullyDescribed || this.hasChanges || isTemplated(config)) return;
 
     this.state.prefix = inferFields(await readPrefix(context, batch), this.stringRule);
   }

@@ -76,18 +76,37 @@ export interface RecordGroup {
   readonly indices: number[];
 }
 
-/** Groups the messages that are JSON objects by their field names, in the order in which they appear. */
-export function groupByFields(batch: MessageBatch): RecordGroup[] {
+/**
+ * Groups the messages that are JSON objects by their field names, in the order in which they appear.
+ * @param isAbsentIfNull Selects the fields that count only in the messages that have a value for them.
+ */
+export function groupByFields(batch: MessageBatch, isAbsentIfNull?: (field: string) => boolean): RecordGroup[] {
   const members = new Members();
-  const groups = new Map<Shape, RecordGroup>();
+  const groups: RecordGroup[] = [];
+  // The groups of each shape, by the members that are absent.
+  const byShape = new Map<Shape, Map<string, RecordGroup>>();
+
   for (let index = 0; index < batch.length; index++) {
     const { bytes, start, end } = payloadAt(batch, index);
     if (!members.read(bytes, start, end)) continue;
-    const { shape } = members;
-    if (!groups.has(shape)) groups.set(shape, { fields: [...new Set(shape.names)], indices: [] });
-    groups.get(shape)!.indices.push(index);
+
+    const { shape, starts } = members;
+    const absent: number[] = [];
+    for (let i = 0; isAbsentIfNull && i < shape.names.length; i++)
+      if (kindAt(bytes, starts[i]!) === FieldKind.null && isAbsentIfNull(shape.names[i]!)) absent.push(i);
+
+    let variants = byShape.get(shape);
+    if (!variants) byShape.set(shape, (variants = new Map()));
+
+    let group = variants.get(absent.join());
+    if (!group) {
+      group = { fields: [...new Set(shape.names.filter((_, i) => !absent.includes(i)))], indices: [] };
+      variants.set(absent.join(), group);
+      groups.push(group);
+    }
+    group.indices.push(index);
   }
-  return [...groups.values()];
+  return groups;
 }
 
 /** Calls `visit` for each field of the messages in these groups, with the range of its JSON text. */

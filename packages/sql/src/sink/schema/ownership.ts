@@ -1,5 +1,6 @@
 import { codeOf, describeError } from "@mqb/sdk";
 import type { ColumnDescription } from "@mqb/sdk/tables";
+import { isOpenEnded } from "@mqb/sdk/unstable";
 import type { TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
@@ -44,11 +45,10 @@ export class TableOwnership {
     return this.fields.hasChanges && !isOneTime && mode === "apply" && config.auto_create_table === true;
   }
 
-  /** Whether a later run continues this one, and so must be able to widen its inferred columns. */
+  /** Whether a later run may continue this one, and so must be able to add columns and widen the inferred ones. */
   private get isLasting(): boolean {
     const { config, context, managed } = this.setup;
-    const resumes = context.routeInput?.advances === true && !context.routeInput.isPipe;
-    return (resumes || !context.drain) && config.auto_create_table === true && config.load_mode == null && !managed;
+    return isOpenEnded(context) && config.auto_create_table === true && config.load_mode == null && !managed;
   }
 
   /** Continues with the inferred columns of an earlier run. Their types come from the table, because widening is not recorded. */
@@ -56,10 +56,11 @@ export class TableOwnership {
     const { database, table } = this.setup;
     if (!(this.followsChanges || this.isLasting) || !(await database.traits(table))?.isMarked) return;
 
-    const { inferred = [], instants = [], isCreated } = (await new TableRegistry(database).read(table))?.record ?? {};
+    const { inferred, instants = [], isCreated } = (await new TableRegistry(database).read(table))?.record ?? {};
+    if (!inferred) return;
     if (!this.followsChanges) {
       // The table of a mirror is not this route's to alter.
-      if (isCreated || inferred.length === 0) return;
+      if (isCreated) return;
       this.state.isCreated = true;
     }
 
@@ -71,19 +72,43 @@ export class TableOwnership {
     }
   }
 
+  /** Returns the names of the columns that mqb created, in this run or an earlier one. */
+  async createdColumns(): Promise<readonly string[]> {
+    const { database, table } = this.setup;
+    if ((await database.traits(table))?.isMarked) return (await this.registry.read(table))?.record.ownColumns ?? [];
+
+    try {
+      return (await this.registry.read(table))?.record.addedColumns ?? [];
+    } catch (error) {
+      // The user may have privileges only for this table.
+      if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
+      return [];
+    }
+  }
+
   /** Call it before the DDL that creates these columns. Returns whether the table has a record, and so needs `OWNER_MARK`. */
-  async recordInferred(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<boolean> {
+  async recordColumns(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<boolean> {
     const { config, context, database, table, target } = this.setup;
-    const added = columns.filter(({ name }) => !this.fields.isDescribed(name) && name !== config.extra_column);
-    if (!this.followsChanges && !(this.isLasting && added.length > 0)) return false;
-    if (!isNewTable && !(await database.traits(table))?.isMarked) return false;
+    const inferred = columns.filter(({ name }) => !this.fields.isDescribed(name) && name !== config.extra_column);
+    // A field that was only null so far has no column yet, and a later run must be able to add it.
+    const infersTypes = inferred.length > 0 || !this.fields.isFullyDescribed;
+    if (!this.followsChanges && !(this.isLasting && infersTypes)) return false;
+
+    const dialect = await database.schemaDialect();
+    const names = columns.map(({ name }) => this.fields.columnName(name, dialect) || UNNAMED_COLUMN);
+    if (!isNewTable && !(await database.traits(table))?.isMarked) {
+      if (this.followsChanges && this.fields.mayVary) await this.recordAdded(names);
+      return false;
+    }
 
     try {
       const before = isNewTable ? undefined : (await this.registry.read(table))?.record;
-      const instants = added.filter(({ type }) => isInstant(type));
+      const instants = inferred.filter(({ type }) => isInstant(type));
       const written = columns.map(({ name }) => [name || UNNAMED_COLUMN, ""] as const);
       await this.registry.update(table, {
-        inferred: withNames(before?.inferred, added),
+        ownColumns: [...new Set([...(before?.ownColumns ?? []), ...names])],
+        addedColumns: undefined,
+        inferred: withNames(before?.inferred, inferred),
         instants: withNames(before?.instants, instants),
         isCreated: isNewTable ? this.followsChanges : before?.isCreated,
         ...(this.setup.managed && { columns: [...(before?.columns ?? []), ...written] }),
@@ -96,6 +121,17 @@ export class TableOwnership {
         `after a restart, ${target} will reject the values that need a new or wider column, because mqb_tables cannot be written: ${describeError(error)}`,
       );
       return false;
+    }
+  }
+
+  /** Records the columns that mqb adds to the user's table. Without the privileges for that, they count as the user's. */
+  private async recordAdded(names: readonly string[]): Promise<void> {
+    const { table } = this.setup;
+    try {
+      const before = (await this.registry.read(table))?.record.addedColumns ?? [];
+      await this.registry.update(table, { addedColumns: [...new Set([...before, ...names])] });
+    } catch (error) {
+      if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
     }
   }
 

@@ -20,6 +20,10 @@ export interface TableRecord {
   readonly columns?: readonly (readonly [name: string, type: string])[] | undefined;
   /** The source table whose forwarded change events the table receives. */
   readonly receives?: string | undefined;
+  /** The columns that mqb created in a table with `OWNER_MARK`, as the database names them. */
+  readonly ownColumns?: readonly string[] | undefined;
+  /** The same for a table without the mark. The user may have created it in the place of one that had the mark. */
+  readonly addedColumns?: readonly string[] | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
   /** Those of `inferred` that were created for instants. */

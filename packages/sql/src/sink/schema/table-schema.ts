@@ -1,6 +1,6 @@
 import { errors as commonErrors, type MessageBatch, Mutex } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
-import type { TableInfo } from "../../contract.ts";
+import type { ColumnInfo, TableInfo } from "../../contract.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import { hasChangeEvents } from "../changes/writer.ts";
@@ -55,6 +55,7 @@ export class TableSchema {
     const { config, managed } = this.setup;
     const isStrict = config.columns === "detect" || (managed !== undefined && config.columns !== "auto");
     const rejectsFields = this.ownership.mayAlter || managed?.omitsFields === false;
+    const addsColumns = this.ownership.mayAlter || managed?.isOwned === true;
     return {
       described: new Map(source?.columns.map((column) => [column.name, column])),
       inferred: new Map(state.inferred),
@@ -65,8 +66,20 @@ export class TableSchema {
       rejectsRounding: isStrict || state.isCreated === true || followsSourceTables(config) || managed !== undefined,
       rejectsAllRounding: managed !== undefined,
       isStrict,
+      skipsNulls: addsColumns && this.fields.waitsForValues,
       rejectFields: rejectsFields ? (fields) => this.fields.rejectionOf(fields) : undefined,
     };
+  }
+
+  /**
+   * Returns the columns that a change event sets to NULL if it lacks their fields. Returns `undefined` if every event has
+   * the same fields. Call it after `prepare`.
+   */
+  async clearedColumns({ columns }: TableInfo): Promise<ReadonlySet<ColumnInfo> | undefined> {
+    if (!this.fields.mayVary) return undefined;
+
+    const created = await this.ownership.createdColumns();
+    return new Set(columns.filter(({ name, notNull, generated }) => created.includes(name) && !notNull && !generated));
   }
 
   /**
@@ -114,7 +127,7 @@ export class TableSchema {
     const { mode, target } = this.setup;
     if (mode === "apply" && batch.metadata(index).get(CHANGE_METADATA.operation) === "truncate") return undefined;
     const message = batch.select(Uint32Array.of(index));
-    const [group] = groupByFields(message);
+    const [group] = this.fields.group(message);
     if (!group) return notAnObject(batch.payload(index));
     if (isConnectWrapper(message, group)) return connectWrapperError(target);
     if (group.fields.length === 0)

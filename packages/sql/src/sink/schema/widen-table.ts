@@ -31,11 +31,11 @@ export class TableWidener {
   /** Makes the table fit the batch. Call it only if `TableOwnership.mayAlter`. */
   async alter(info: TableInfo, batch: MessageBatch): Promise<void> {
     const ddl = await this.fields.ddl();
-    const groups = groupByFields(batch);
+    const map = new ColumnMap(info.columns, undefined);
+    const groups = this.fields.group(batch, map);
     const addsColumns = this.setup.config.extra_column == null;
     const admitted = addsColumns ? await this.addColumns(ddl, info, batch, groups) : groups;
 
-    const map = new ColumnMap(info.columns, undefined);
     for (const name of this.state.isCreated ? this.fields.findOverflows(batch, []) : []) {
       const existing = map.find(name);
       const column = this.fields.columnOf(name, ddl.dialect);
@@ -64,9 +64,11 @@ export class TableWidener {
     if (config.add_columns === "auto" && info.columns.some(({ name, generated }) => !generated && !filled.has(name)))
       return;
     if (batch && filled.has(undefined)) await this.fields.inferPrefix(batch);
-    const groups = batch
-      ? groupByFields(batch).filter(({ fields }) => fields.every((one) => listed.includes(one)))
-      : [];
+
+    // If this is the only chance to add columns, a field that is null needs its column now.
+    let groups: RecordGroup[] = [];
+    if (batch) groups = this.ownership.mayAlter ? this.fields.group(batch, map) : groupByFields(batch);
+    groups = groups.filter(({ fields }) => fields.every((field) => listed.includes(field)));
     await this.addColumns(await this.fields.ddl(), info, batch, groups, true);
   }
 
@@ -88,7 +90,7 @@ export class TableWidener {
     const add = async (fields: readonly string[]): Promise<void> => {
       if (fields.length === 0) return;
       const columns = fields.map((name) => this.fields.columnOf(name, ddl.dialect));
-      await this.ownership.recordInferred(columns, false);
+      await this.ownership.recordColumns(columns, false);
       const named = this.fields.withColumnNames(columns, ddl.dialect);
       for (const definition of await ddl.addColumns(info.sql, named, isRequested))
         log.info(`added the column ${definition} to ${target}; it is NULL in existing rows`);
