@@ -1,9 +1,10 @@
 import { batchOf, Message, type MessageBatch } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { recordingLogger } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";
-import { ColumnRows } from "../src/sink/column-rows.ts";
+import { ColumnRows, type ColumnSetup } from "../src/sink/column-rows.ts";
+import type { FieldTypes } from "../src/sink/convert.ts";
 import { dependsOnOtherRows } from "../src/sink/groups.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
@@ -16,7 +17,10 @@ const columns: ColumnInfo[] = ["id", "a", "b"].map((name) => ({
 }));
 
 /** Records the written rows and the number of prepared statements. */
-function rowsOf(key: readonly string[] = [], isOrdered = false): { rows: ColumnRows; prepared: string[] } {
+function rowsOf(
+  key: readonly string[] = [],
+  setup: Partial<ColumnSetup> = {},
+): { rows: ColumnRows; prepared: string[] } {
   const prepared: string[] = [];
   const prepare = async (some: readonly ColumnInfo[]): Promise<PreparedInsert> => {
     prepared.push(some.map(({ name }) => name).join());
@@ -33,8 +37,9 @@ function rowsOf(key: readonly string[] = [], isOrdered = false): { rows: ColumnR
     extra: undefined,
     prepare,
     target: "t",
-    isOrdered: () => isOrdered,
+    isOrdered: () => false,
     warnings: new Warnings(recordingLogger(), "t"),
+    ...setup,
   });
   return { rows, prepared };
 }
@@ -57,6 +62,28 @@ function slab(payloads: readonly Buffer[], between: Buffer): MessageBatch {
 const GOOD = Buffer.from('{"id":1,"a":"é"}');
 const BAD = Buffer.concat([Buffer.from('{"id":2,"a":"'), Buffer.from([0xc3]), Buffer.from('"}')]);
 const ALSO_GOOD = Buffer.from('{"id":3,"a":"x"}');
+
+it("checks the schema for a field without a column only when it has a value", async () => {
+  const types: FieldTypes = {
+    described: new Map(),
+    inferred: new Map(),
+    untyped: false,
+    stringRule: "times",
+    rejectsRounding: false,
+    isStrict: true,
+    skipsNulls: true,
+  };
+  const { rows } = rowsOf([], { types });
+  const verify = vi.fn(verifySchema);
+  const build = (...values: string[]) =>
+    rows.build(batchOf(values.map((value) => new Message(`{"id":1,"temp":${value}}`))), verify);
+
+  for (let batch = 0; batch < 2; batch++) expect((await build("null", "null")).failed.size).toBe(0);
+  expect(verify).not.toHaveBeenCalled();
+
+  expect([...(await build("null", "9.5", "null")).failed.keys()]).toEqual([1]);
+  expect(verify).toHaveBeenCalledOnce();
+});
 
 describe("rows of JSON objects", () => {
   const batches: Record<string, MessageBatch> = {
@@ -102,7 +129,7 @@ describe("rows of JSON objects", () => {
     "with the keys $keys are written as $statements (ordered: $isOrdered)",
     async ({ keys, isOrdered, statements }) => {
       const batch = batchOf(keys.split(" ").map((key) => new Message(`{"id":${key}}`)));
-      const { groups } = await rowsOf(["id"], isOrdered).rows.build(batch, verifySchema);
+      const { groups } = await rowsOf(["id"], { isOrdered: () => isOrdered }).rows.build(batch, verifySchema);
       expect(groups.map(({ positions }) => positions.join(" ")).join(", ")).toBe(statements);
     },
   );
