@@ -2,6 +2,12 @@ import { bisect } from "@mqb/core/plugin";
 import { DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
 import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
 
+/**
+ * A rejected bulk write is repeated in parts of this many rows, and only a rejected part is halved. Halving the whole
+ * batch would send most of its rows several times.
+ */
+const RETRY_ROWS = 128;
+
 /** Writes a batch and records its failures and results in `attempt`. May throw only before it has written anything. */
 export type BatchWriter = (batch: MessageBatch, attempt: Attempt) => Promise<void>;
 
@@ -82,21 +88,24 @@ export class Attempt {
     return (await this.run(positionsOf(batch), execute)) === undefined;
   }
 
-  async writeRows({ groups, failed }: Rows): Promise<void> {
+  /** @param maxRows Limits the statements for encoded rows. */
+  async writeRows({ groups, failed }: Rows, maxRows = Infinity): Promise<void> {
     for (const [position, error] of failed) await this.fail([position], error);
-    for (const group of groups) await ("rows" in group ? this.writeValues(group) : this.writeBulk(group));
+    for (const group of groups) await ("rows" in group ? this.writeValues(group, maxRows) : this.writeBulk(group));
   }
 
-  private writeValues({ insert, positions, rows }: RowGroup): Promise<void> {
-    return this.write(positions, rows, async (part, at) => {
+  private async writeValues({ insert, positions, rows }: RowGroup, maxRows: number): Promise<void> {
+    const execute = async (part: RowGroup["rows"], at: readonly number[]): Promise<void> => {
       this.skipDuplicates(at, (await insert.execute(part, this.signal)) ?? 0);
-    });
+    };
+    for (let start = 0; start < rows.length; start += maxRows)
+      await this.write(positions.slice(start, start + maxRows), rows.slice(start, start + maxRows), execute);
   }
 
   private async writeBulk({ writer, positions, asRows }: BulkGroup): Promise<void> {
     const write = async () => this.skipDuplicates(positions, (await writer.execute(this.signal)) ?? 0);
     const followsRejection = (positions.at(-1) ?? -1) > this.firstRejected;
-    if (followsRejection || (await this.run(positions, write))) await this.writeRows(asRows());
+    if (followsRejection || (await this.run(positions, write))) await this.writeRows(asRows(), RETRY_ROWS);
   }
 
   /** Returns a permanent error to the caller and records any other. */
