@@ -25,6 +25,8 @@ const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const EMPTY = Buffer.alloc(0);
+/** Scratch memory for `scanJsonValue`, which keeps nothing in it between calls. */
+const STACK = new Uint8Array(MAX_JSON_DEPTH);
 
 /**
  * Returns a copy of `bytes[start, end)` with fields set or removed and all other bytes unchanged.
@@ -49,7 +51,6 @@ class Splicer {
   private readonly bytes: Buffer;
   private readonly start: number;
   private readonly end: number;
-  private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
   private readonly parts: Uint8Array[] = [];
   /** All bytes before this offset are in `parts` or omitted. */
   private copied: number;
@@ -90,7 +91,10 @@ class Splicer {
 
   private object(open: number, node: EditNode): number {
     const members = this.membersOf(open);
-    const last = new Map(members.list.map((member, index) => [member.key, index]));
+    // The index of the last member with each edited key.
+    const last = new Map<string, number>();
+    for (const [index, { key }] of members.list.entries()) if (node.members.has(key)) last.set(key, index);
+
     let memberCount = 0;
     let from = open + 1;
     for (const [index, member] of members.list.entries()) {
@@ -166,7 +170,7 @@ class Splicer {
   }
 
   private skip(at: number): number {
-    const valueEnd = scanJsonValue(this.bytes, at, this.end, this.stack);
+    const valueEnd = scanJsonValue(this.bytes, at, this.end, STACK);
     if (valueEnd < 0) throw this.malformed(at, "a value");
     return valueEnd;
   }

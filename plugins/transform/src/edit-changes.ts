@@ -79,7 +79,7 @@ export function followChanges(
   return (message) => {
     if (ChangeStep.isEvent(message.metadata)) return editEvent(ChangeStep.complete(message));
     const { payload, metadata } = editor.edit(message);
-    return message.with({ payload, metadata });
+    return message.with(metadata.length === 0 ? { payload } : { payload, metadata });
   };
 }
 

@@ -28,6 +28,9 @@ export interface ValueContext {
   rounded(column: ColumnInfo, isUnexpected?: boolean): void;
 }
 
+const POINT = 0x2e;
+const DIGIT_ZERO = 0x30;
+const DIGIT_NINE = 0x39;
 /** A double holds every decimal number with this many digits. */
 const DOUBLE_DIGITS = 15;
 const EXACT_INTEGERS = { float32: 2 ** 24, float64: 2 ** 53 };
@@ -72,7 +75,16 @@ export function adaptValue(
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   const takesIntegers = coercion?.type === "integer" || (coercion?.type === "decimal" && coercion.scale >= 0);
   if (takesIntegers && isInteger(bytes, start, end)) return undefined;
+  const isDecimal = kind === FieldKind.number && coercion?.type === "decimal" && !coercion.moneyPoint;
+  if (isDecimal && decimalPlaces(bytes, start, end) <= coercion.scale) return undefined;
   return adaptText(column, kind, textOf(kind, bytes, start, end), context);
+}
+
+/** Counts the digits after the point of a JSON number. Returns `Infinity` unless it ends with a point and digits. */
+function decimalPlaces(bytes: Buffer, start: number, end: number): number {
+  let at = end - 1;
+  while (at > start && bytes[at]! >= DIGIT_ZERO && bytes[at]! <= DIGIT_NINE) at--;
+  return bytes[at] === POINT ? end - 1 - at : Infinity;
 }
 
 /** PostgreSQL finds a date inside the text of an array, and MySQL reads `true` as the year 2001. */
