@@ -96,14 +96,14 @@ function toTable({ title, source: { url, topic }, orders }) {
 
   const measure = (tool, commandFor) =>
     withClient(async (database, client) => {
-      const valueOf = async (text) => (await client.query({ text, rowMode: "array" })).rows[0][0];
+      const queryValue = async (text) => (await client.query({ text, rowMode: "array" })).rows[0][0];
       await client.query(TABLE);
 
       const lastRows = `SELECT count(*) = ${PARTITIONS} FROM orders WHERE id >= ${count - PARTITIONS}`;
-      const usage = await runUntil(commandFor(database), () => valueOf(lastRows));
+      const usage = await runUntil(commandFor(database), () => queryValue(lastRows));
       check(
         tool,
-        await valueOf("SELECT count(*) || ' rows ' || md5(string_agg(o::text, '' ORDER BY id)) FROM orders o"),
+        await queryValue("SELECT count(*) || ' rows ' || md5(string_agg(o::text, '' ORDER BY id)) FROM orders o"),
       );
       return usage;
     });
