@@ -6,9 +6,9 @@ import { createDatabase, drain } from "./databases.ts";
 const SERVERS = ["postgres", "mariadb", "sqlite"] as const;
 type Server = (typeof SERVERS)[number];
 
-const SEEDS = [1, 2, 3];
-const ROWS = 150;
-const BATCH_SIZE = 64;
+const SEEDS = [1, 2];
+const ROWS = 250;
+const BATCH_SIZE = 200;
 /** `line` makes each message unique, and shows which version a row has. */
 const COLUMNS = "line int, v varchar(8) CHECK (v <> 'bad'), n int CHECK (n BETWEEN 0 AND 99), u int";
 const PLAIN_TABLE = `CREATE TABLE t (id int PRIMARY KEY, ${COLUMNS})`;
@@ -49,6 +49,15 @@ interface Scenario {
 
 const SCENARIOS: Record<string, Scenario> = {
   "an integer key": { schema: () => [PLAIN_TABLE] },
+  "large statements": {
+    schema: () => [PLAIN_TABLE],
+    members: (random) => ({
+      id: String(integer(random, 1, 1000)),
+      v: random() < 0.02 ? '"bad"' : '"a"',
+      n: "1",
+      u: "1",
+    }),
+  },
   "a few hot keys": {
     schema: () => [PLAIN_TABLE],
     members: (random) => ({ id: pick(random, ["1", "1", "1", "2", "3"]) }),

@@ -177,6 +177,13 @@ function testTypedColumns(server: Server): void {
     expect(sink.warnings()).toHaveLength(1);
   });
 
+  it.each(["int", "decimal(10,2)"])("rejects text for %s before it sends the batch", async (type) => {
+    const sink = await openSink(await withColumn(type));
+    const results = await sink.send(...["7", " +7", "-7", "n/a", ""].map((v, id) => JSON.stringify({ id, v })));
+    const notANumber = rejected("column v cannot store the value: it is not a number");
+    expect(results).toEqual(["ok", "ok", "ok", notANumber, notANumber]);
+  });
+
   it.each([undefined, INSERT])("follows a widened column before it rejects a row: %j", async (options) => {
     const db = await withColumn("int");
     const sink = await openSink(db, options);
@@ -208,7 +215,11 @@ function testTypedColumns(server: Server): void {
   });
 
   it.each([
-    ["decimal(10,2)", ["1.230", '"1.2"', "123e-2", "1200e-4", "0.000"], ["1.234", '"0.001"', "1e-3"]],
+    [
+      "decimal(10,2)",
+      ["1.23", "1.230", '"1.2"', '".5"', "123e-2", "1200e-4", "0.000"],
+      ["1.234", '"0.001"', "1e-3", "1.5e-2"],
+    ],
     ["varchar(3)", ['"abc"', '"🚀é🚀"', "123"], ['"abcd"', '"abc "', "1234", "[1,2]"]],
     ["time", ['"06:07:08"'], ['"2031-04-05 06:07:08"']],
     ["date", ['"2031-04-05"', '"2031-04-05T00:00:00Z"'], ['"2031-04-05 06:07:08"']],
