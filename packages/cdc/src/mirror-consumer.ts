@@ -135,6 +135,8 @@ export class MirrorConsumer implements Consumer {
     this.cancelRefresh();
     this.changed.notify();
     await this.closePhase();
+    // If the store is unavailable, the copy counts as interrupted.
+    if (this.inFlight === 0) await this.copy?.forgetIfUnwritten().catch(() => {});
     await this.setup.source.close();
     await this.switching;
     // The switch may have opened another phase.
@@ -260,11 +262,13 @@ export class MirrorConsumer implements Consumer {
       ...delivery,
       unsafeDetach: undefined,
       commitPart: async (dispositions) => {
+        this.copy?.markWritten();
         await state.save();
         await delivery.commitPart?.(dispositions);
       },
       commit: async (dispositions) => {
         const isNack = ({ type }: Disposition): boolean => type === "nack";
+        if (!dispositions?.every(isNack)) this.copy?.markWritten();
         try {
           if (this.nacks === nacksBefore) this.nacks += dispositions?.some(isNack) ? 1 : 0;
           else if (!dispositions?.every(isNack)) await this.invalidateKeylessTables();

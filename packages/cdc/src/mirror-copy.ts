@@ -26,6 +26,8 @@ export class MirrorCopy {
   private readonly context: MirrorContext;
   private current: MirrorTable | undefined;
   private description: TableDescription | undefined;
+  /** The table whose first copy has begun, as long as the target has accepted none of its rows. */
+  private unwritten: MirrorTable | undefined;
   private rows = 0;
   private cancelLockPoll: () => void = () => {};
   private isClosed = false;
@@ -76,6 +78,21 @@ export class MirrorCopy {
     return { copiedRows: this.progress?.rows() ?? 0, reason: this.progress?.reason };
   }
 
+  /** Call it when the target may have accepted a row. */
+  markWritten(): void {
+    this.unwritten = undefined;
+  }
+
+  /**
+   * Makes the next start treat the current table as new if its first copy has written nothing, as after a wrong password.
+   * Otherwise that start would empty the target. Call it only while no delivery is in flight.
+   */
+  async forgetIfUnwritten(): Promise<void> {
+    if (!this.unwritten || !this.context.routeOutput?.emptiesOnRecopy) return;
+    this.state.forget(this.unwritten);
+    await this.state.save();
+  }
+
   /** Ends the snapshot, and interrupts a table that is being read. */
   close(): Promise<void> {
     this.isClosed = true;
@@ -106,6 +123,7 @@ export class MirrorCopy {
     const truncate = !isFirst;
     for (const target of mirrorTargets(context)) await target.beginCopy(name, isFirst);
     state.start(table);
+    this.unwritten = isFirst ? table : undefined;
     await state.save();
     const consumer = new SnapshotConsumer({
       reader: {
@@ -128,6 +146,7 @@ export class MirrorCopy {
 
   private async commit(table: MirrorTable): Promise<void> {
     const { reader, state, context } = this;
+    this.markWritten();
     for (const target of mirrorTargets(context)) await target.commitCopy();
     state.complete(table, reader.position, reader.upperBound);
     this.copied.push(sourceTableName(table));

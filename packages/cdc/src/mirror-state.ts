@@ -44,6 +44,8 @@ interface Entry {
   readonly unloggedChanges?: number | undefined;
   /** Why the table needs a new copy. */
   readonly reason?: string | undefined;
+  /** The first copy has begun, and has never been completed. */
+  readonly isFirstCopy?: true;
 }
 
 interface Document {
@@ -52,9 +54,6 @@ interface Document {
 }
 
 type Store = Pick<ChangeCheckpoint, "readDocument" | "writeDocument">;
-
-/** The reason of a table until its first copy is complete. An interrupted later copy keeps the reason for that copy. */
-const FIRST_COPY_INTERRUPTED = "its copy was interrupted";
 
 /** Records which tables a mirror has copied, and at which log position. */
 export class MirrorState {
@@ -101,7 +100,7 @@ export class MirrorState {
 
   /** Whether the target may have had a complete copy, which readers rely on. */
   wasCopied(table: SourceTable): boolean {
-    return this.wasStarted(table) && this.reason(table) !== FIRST_COPY_INTERRUPTED;
+    return this.wasStarted(table) && !this.entries.get(sourceTableName(table))?.isFirstCopy;
   }
 
   isComplete(table: SourceTable): boolean {
@@ -146,9 +145,16 @@ export class MirrorState {
     for (const name of this.entries.keys()) this.invalidateNamed(name, reason);
   }
 
-  /** Records that a copy begins, so that a restart discards its rows. */
+  /** Records that a copy begins, so that a restart discards its rows. A repeated copy keeps its reason. */
   start(table: SourceTable): void {
-    this.invalidate(table, FIRST_COPY_INTERRUPTED);
+    if (this.wasStarted(table)) return;
+    this.set(sourceTableName(table), { parts: [], reason: "its copy was interrupted", isFirstCopy: true });
+  }
+
+  /** Undoes the `start` of a first copy. */
+  forget(table: SourceTable): void {
+    this.entries.delete(sourceTableName(table));
+    this.isDirty = true;
   }
 
   complete(table: MirrorTable, position: bigint, upperBound?: bigint): void {
