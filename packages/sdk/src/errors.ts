@@ -79,7 +79,7 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
   NOT_HIDDEN: errorRow<{ problem: string }>({
     kind: "config",
     message: (p) => p.problem,
-    hint: "correct the name in hash, mask or remove; a renamed column would pass in clear, so give it its old name in the same edit with rename.NEW=OLD",
+    hint: "correct the name in hash, mask or remove, and list the fields that may pass in keep, because unread changes can still have the old column",
   }),
 });
 

@@ -13,6 +13,9 @@ import { parseRowObject } from "./sink/document-key.ts";
 /** Each hidden column that a table has had, as a result of `entryOf`. */
 const KNOWN = sessionKey<readonly string[]>("hidden columns");
 
+/** The name of the table of a source without change events. */
+const ONLY_TABLE = "";
+
 interface Table {
   readonly fields: readonly string[];
   /** Whether `fields` names every field of a row. */
@@ -30,8 +33,6 @@ export interface MissingColumn {
 /** A row whose hidden columns are not those of its table's description. */
 export interface Mismatch extends MissingColumn {
   readonly fields: readonly string[];
-  /** The fields of an earlier row that had the column. */
-  readonly earlierFields: readonly string[] | undefined;
 }
 
 /** A description, reduced to the names of its fields. */
@@ -46,7 +47,6 @@ export class HiddenColumns {
   readonly columns: readonly FieldReference[];
   private readonly context: OpenContext;
   private readonly tables = new Map<string, Table>();
-  private readonly earlierFields = new Map<FieldReference, readonly string[]>();
   private readonly names: readonly unknown[];
   private readonly located: BatchFields;
 
@@ -81,8 +81,9 @@ export class HiddenColumns {
       }
     }
 
-    const hasChanged = left.length > 0 ? forgets : known.size > before.length;
-    if (hasChanged) {
+    // Storing the list without a column that has left would let the next start pass.
+    const storesList = left.length > 0 ? forgets : known.size > before.length;
+    if (storesList) {
       await fieldChecks?.store?.write(key, [...known]);
       session.set(KNOWN, [...known]);
     }
@@ -111,7 +112,8 @@ export class HiddenColumns {
   /** Returns the rows that suggest that the description of their table is out of date. */
   mismatchesIn(batch: MessageBatch): Mismatch[] {
     const mismatches: Mismatch[] = [];
-    if (this.tables.get("")?.fields.length === 0 && this.tables.size === 1) return mismatches;
+    const hasNoDescription = this.tables.size === 1 && this.tables.get(ONLY_TABLE)?.fields.length === 0;
+    if (hasNoDescription) return mismatches;
 
     for (let index = 0; index < batch.length; index++) {
       const metadata = batch.metadata(index);
@@ -123,14 +125,13 @@ export class HiddenColumns {
       for (const column of this.columns) {
         const isListed = table.hidden.includes(column);
         const isPresent = this.isInSelectedRow(column);
-        if (isPresent && !this.earlierFields.has(column)) this.earlierFields.set(column, fieldsAt(batch, index));
         if (isPresent === isListed || (isPresent && !table.isComplete)) continue;
 
         const fields = fieldsAt(batch, index);
         // A delete may have only its key, and an update may omit the column as unchanged.
         const isPartial = metadata.get(CHANGE_METADATA.operation) === "delete" || isAmong(column, fields);
         if (fields.length === 0 || (isPartial && fields.every((field) => table.fields.includes(field)))) continue;
-        mismatches.push({ column, table: name, fields, earlierFields: this.earlierFields.get(column) });
+        mismatches.push({ column, table: name, fields });
       }
     }
     return mismatches;
@@ -138,15 +139,13 @@ export class HiddenColumns {
 
   /**
    * Returns a field that a row has in place of a column that its table still lists. The row is then a change from before a
-   * migration, or comes from a file with another header. Call it after `update`.
+   * migration. Call it after `update`.
    */
-  replacementIn({ column, table: name, fields, earlierFields }: Mismatch): string | undefined {
+  replacementIn({ column, table: name, fields }: Mismatch): string | undefined {
     const table = this.tables.get(name);
     if (!table?.isComplete || !table.hidden.includes(column) || isAmong(column, fields)) return undefined;
 
-    // The description of several files has the columns of all of them.
-    const expected = this.context.routeInput?.changes ? table.fields : earlierFields;
-    return expected && fields.find((field) => !expected.includes(field));
+    return fields.find((field) => !table.fields.includes(field));
   }
 
   private isInSelectedRow({ paths }: FieldReference): boolean {
@@ -155,7 +154,7 @@ export class HiddenColumns {
 
   /** Any sender can set the metadata of a change event, so only a change source has several tables. */
   private tableName(name: string | undefined): string {
-    return this.context.routeInput?.changes ? (name ?? "") : "";
+    return this.context.routeInput?.changes ? (name ?? ONLY_TABLE) : ONLY_TABLE;
   }
 }
 

@@ -20,7 +20,7 @@ import { type Config, targetOf } from "./config.ts";
 import { isAlterForbidden } from "./errors.ts";
 import { safeKey } from "./foreign-sql.ts";
 import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } from "./inferred-columns.ts";
-import { type Column, skipsUnknownFields, type Table } from "./table.ts";
+import { asksToSkipFields, type Column, type Table } from "./table.ts";
 import { describedColumn } from "./write-values.ts";
 
 /** For each table that is known to exist, whether it has `OWNER_MARK`. It survives reconnects. */
@@ -58,7 +58,7 @@ export class TableSchema {
     this.owned = context.session.ensure(OWNED_TABLES, () => new Map());
 
     const { client, config } = context;
-    const addsColumns = !config.columns && !config.load_mode && !skipsUnknownFields(client.settings);
+    const addsColumns = !config.columns && !config.load_mode && !asksToSkipFields(client.settings);
     this.waitsForValues = addsColumns && isOpenEnded(context);
   }
 

@@ -62,7 +62,7 @@ export async function loadTable(client: Client, name: string, isLenient: boolean
 }
 
 /** Whether the user's settings ask to omit the fields that have no column. */
-export function skipsUnknownFields(settings: Settings): boolean {
+export function asksToSkipFields(settings: Settings): boolean {
   return isEnabled(settings["input_format_skip_unknown_fields"] ?? "0");
 }
 

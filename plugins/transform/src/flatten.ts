@@ -51,8 +51,11 @@ function describe(table: TableDescription): TableDescription {
 
   const kept = describeCopies(table, (name) => (flat.includes(name) ? [name] : []), []);
   const isComplete = listsAllFields(table) && fields.every((name) => flat.includes(name));
+  // A key that could be an object, such as MongoDB's `_id`, is still unique if the rows turn out to have it.
+  const losesKey = kept.primaryKey.length < table.primaryKey.length;
+  const uniqueKeys = losesKey ? [table.primaryKey, ...(table.uniqueKeys ?? [])] : table.uniqueKeys;
   // Without `fields`, a sink takes the order from the rows, in which an object's fields are in its place.
-  return { ...kept, isComplete, fields: isComplete ? kept.fields : undefined };
+  return { ...kept, uniqueKeys, isComplete, fields: isComplete ? kept.fields : undefined };
 }
 
 function createStage(separator: string, context: MiddlewareContext<unknown>): Stage {

@@ -135,24 +135,32 @@ describe.each(SQL_TARGETS)("an absent field in $to", ({ connect }) => {
 });
 
 it.each([
-  ["keeps an unchanged column", "body: row.body", "t,"],
-  ["keeps every absent column if an unchanged field has none", "text: row.body", "t,555"],
-])("an update after a handler %s", async (_, field, expected) => {
+  { step: "--handler step.mjs", keeps: "what it derives from an unchanged column", fields: "size", expected: "t,5000" },
+  { step: "", keeps: "only the unchanged column", fields: "data_phone", expected: "t," },
+])("an update through flatten $step keeps $keeps", async ({ step, fields, expected }) => {
   const [source, target] = [uniqueName(), uniqueName()];
   const { dir, succeed } = await createShell();
   await dir.write(
     "step.mjs",
-    `export default (message) => { const row = message.json(); return { id: row.id, phone: row.phone ?? undefined, ${field} }; };`,
+    "export default (message) => ({ ...message.json(), size: message.json().body?.length });",
   );
-  const from = `${postgres.url.replace(":", "-cdc:")}?tables=${source}&checkpoint_store=position.json`;
-  const copy = () => succeed(`mqb copy '${from}' '${postgres.url}?table=${target}' --handler step.mjs --drain`);
-  await postgres.run(`CREATE TABLE ${source} (id int PRIMARY KEY, phone text, body text);
-    ALTER TABLE ${source} ALTER body SET STORAGE EXTERNAL; INSERT INTO ${source} VALUES (1, '555', repeat('t', 5000))`);
+  const from = `${postgres.url.replace(":", "-cdc:")}?tables=${source}&checkpoint_store=position.json|flatten`;
+  const copy = () => succeed(`mqb copy '${from}' '${postgres.url}?table=${target}' ${step} --drain`);
+  await postgres.run(`CREATE TABLE ${source} (id int PRIMARY KEY, data jsonb, body text);
+    ALTER TABLE ${source} ALTER body SET STORAGE EXTERNAL;
+    INSERT INTO ${source} VALUES (1, '{"name":"a","phone":"555"}', repeat('t', 5000))`);
   await copy();
 
-  await postgres.run(`UPDATE ${source} SET phone = NULL`);
+  await postgres.run(`UPDATE ${source} SET data = data - 'phone'`);
   await copy();
-  expect(await postgres.run(`SELECT left(${field.split(":")[0]}, 1), phone FROM ${target}`)).toEqual([expected]);
+  expect(await postgres.run(`SELECT left(body, 1), ${fields} FROM ${target}`)).toEqual([expected]);
+});
+
+it("clears a nested field that a document loses, without a warning about the flattened key", async () => {
+  const { deliver, sql } = await setUp(() => postgres, await collection(), "|flatten");
+  await deliver({ _id: 1, contact: { name: "a", phone: "555" } });
+  expect(await deliver({ _id: 1, contact: { name: "b" } })).not.toContain("unique");
+  expect(await sql("SELECT contact_name, contact_phone FROM @")).toEqual(["b,"]);
 });
 
 describe.each(TARGETS)("a field that starts as null in $to", ({ to, connect }) => {

@@ -100,6 +100,20 @@ it("does not pass a change from before the rename when the step has only the new
   expect(stdout).not.toContain("@");
 });
 
+it("continues with keep after the column was dropped, and hides it in unread changes", async () => {
+  const { a, route, run, succeed } = await setUp(postgres);
+  await postgres.run(`CREATE PUBLICATION ${a} FOR TABLE ${a}`);
+  const from = `${postgres.url.replace(":", "-cdc:")}?publication=${a}&slot_name=${a}&consume=capture_new`;
+  const command = `${await route(from, { remove: "email" })} --drain`;
+  await succeed(command);
+
+  await postgres.run(`INSERT INTO ${a} VALUES (3, 'third@example.com'); ALTER TABLE ${a} DROP email`);
+  expect(await run(command)).toMatchObject(stopped("list the fields that may pass in keep"));
+
+  await route(from, { keep: "id" });
+  expect((await succeed(command)).stdout).toBe('{"id":3}\n');
+});
+
 it("stops at a Debezium event whose schema has another name for the column", async () => {
   const event = (id: number, column: string): string => {
     const fields = [
@@ -118,14 +132,12 @@ it("stops at a Debezium event whose schema has another name for the column", asy
   expect(stdout).not.toContain("@");
 });
 
-it.each([
-  ["stops at a CSV file that has another name for the column", "id,contact\n2,second@example.com\n", 1],
-  ["accepts a CSV file that only lacks the column", "id\n2\n", 0],
-])("%s", async (_, second, code) => {
-  const { dir, run } = await createShell();
+it("accepts CSV files of which only one has the column", async () => {
+  const { dir, succeed } = await createShell();
   await writeFile(dir.file("1.csv"), "id,email\n1,first@example.com\n");
-  await writeFile(dir.file("2.csv"), second);
+  await writeFile(dir.file("2.csv"), "id,city\n2,Oslo\n");
 
-  const result = await run("mqb copy '*.csv' '-|edit?hash=email'");
-  expect(result).toMatchObject({ code, stdout: expect.not.stringContaining("@") });
+  const { lines, stdout } = await succeed("mqb copy '*.csv' '-|edit?remove=email'");
+  expect(lines).toHaveLength(2);
+  expect(stdout).not.toContain("@");
 });

@@ -52,6 +52,7 @@ export interface OpenScope
   readonly handlerWrappers: Map<string, HandlerWrapper>;
   readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
   readonly allowFaultInjection: boolean;
+  readonly hasHandler?: boolean | undefined;
   readonly fieldChecks?: FieldChecks | undefined;
 
   readonly bridge: BridgeScope;

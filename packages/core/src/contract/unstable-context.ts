@@ -30,6 +30,8 @@ declare module "../plugin.ts" {
     readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
     /** The route's `allow_fault_injection`. */
     readonly allowFaultInjection: boolean;
+    /** The route has a handler, which may change payloads in any way. */
+    readonly hasHandler?: boolean | undefined;
     /** Which missing fields fail the route. Absent outside a route. */
     readonly fieldChecks?: FieldChecks | undefined;
   }

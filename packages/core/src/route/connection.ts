@@ -237,6 +237,7 @@ export class Connection {
       keepsOrder,
       hasKeyOrder: plan.handler?.keyOf !== undefined || source.changes || source.keepsOrder !== undefined,
       allowFaultInjection,
+      hasHandler: handler !== undefined,
 
       accounting,
       requests,

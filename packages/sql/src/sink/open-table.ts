@@ -304,6 +304,7 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     sourceTables,
     addsColumns: config.auto_create_table === true,
     clearedColumns: () => sink.schema.clearedColumns(info),
+    hasHandler: context.hasHandler,
     isForwarded: context.routeInput?.forwardsChanges,
     usesJournal:
       !isOneTimeCopy(context) && !(context.acks.positionLink?.isIntact && storedPositionsOf(config, context)),

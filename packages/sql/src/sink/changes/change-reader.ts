@@ -65,6 +65,8 @@ export interface ChangeSetup extends RecordSetup {
   readonly addsColumns?: boolean | undefined;
   /** See `TableSchema.clearedColumns`. */
   readonly clearedColumns: () => Promise<ReadonlySet<ColumnInfo> | undefined>;
+  /** A handler has produced the payloads. */
+  readonly hasHandler?: boolean | undefined;
   /** The input reads events that its senders have written. */
   readonly isForwarded?: boolean | undefined;
 }
@@ -225,8 +227,8 @@ export class ChangeReader {
   private clearAbsent(row: Map<ColumnInfo, Bound>, { operation, unchanged = [] }: ChangeEvent): void {
     const { cleared = [], kept = [] } = this.onAbsence ?? {};
     const unchangedColumns = unchanged.map((name) => this.payloads.map.find(name));
-    // A handler may have renamed an unchanged field, so any absent column could hold its value.
-    if (unchangedColumns.includes(undefined)) return;
+    // Any absent column could hold an unchanged value that has no column of its name, or what a handler derives from one.
+    if (unchangedColumns.includes(undefined) || (this.setup.hasHandler && unchanged.length > 0)) return;
 
     const isAbsent = (column: ColumnInfo): boolean => !row.has(column) && !unchangedColumns.includes(column);
     for (const column of cleared) if (isAbsent(column)) row.set(column, null);
