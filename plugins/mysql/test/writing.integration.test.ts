@@ -72,7 +72,7 @@ describe("rows written by columns", () => {
   });
 
   it("that are rejected do not reveal their values", async () => {
-    await rows("CREATE TABLE told (mail VARCHAR(40) UNIQUE, n INT)");
+    await rows("CREATE TABLE told (mail VARCHAR(40) UNIQUE, n DOUBLE)");
     const failed = await send(columns("told"), [
       '{"mail":"alice@example.com"}',
       '{"mail":"alice@example.com"}',
@@ -80,7 +80,7 @@ describe("rows written by columns", () => {
     ]);
     expect([...failed.keys()].sort()).toEqual([1, 2]);
     expect(failed.get(1)).toMatch(/^MQB_REJECTED.*Duplicate entry '…' for key/);
-    expect(failed.get(2)).toMatch(/^MQB_REJECTED.*Incorrect integer value: '…' for column.*n/);
+    expect(failed.get(2)).toMatch(/^MQB_REJECTED.*Incorrect double value: '…' for column.*n/);
   });
 
   it("into a view that is not insertable fail permanently", async () => {
