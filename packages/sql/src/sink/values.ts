@@ -75,6 +75,7 @@ export function adaptValue(
   if (coercion?.type === "float64" && coercion.scale === undefined && end - start <= DOUBLE_DIGITS) return undefined;
   const takesIntegers = coercion?.type === "integer" || (coercion?.type === "decimal" && coercion.scale >= 0);
   if (takesIntegers && isInteger(bytes, start, end)) return undefined;
+  if (coercion?.type === "integer" && kind === FieldKind.string && isDigit(bytes[start + 1]!)) return undefined;
   const isDecimal = kind === FieldKind.number && coercion?.type === "decimal" && !coercion.moneyPoint;
   if (isDecimal && decimalPlaces(bytes, start, end) <= coercion.scale) return undefined;
   return adaptText(column, kind, textOf(kind, bytes, start, end), context);
@@ -83,8 +84,12 @@ export function adaptValue(
 /** Counts the digits after the point of a JSON number. Returns `Infinity` unless it ends with a point and digits. */
 function decimalPlaces(bytes: Buffer, start: number, end: number): number {
   let at = end - 1;
-  while (at > start && bytes[at]! >= DIGIT_ZERO && bytes[at]! <= DIGIT_NINE) at--;
+  while (at > start && isDigit(bytes[at]!)) at--;
   return bytes[at] === POINT ? end - 1 - at : Infinity;
+}
+
+function isDigit(byte: number): boolean {
+  return byte >= DIGIT_ZERO && byte <= DIGIT_NINE;
 }
 
 /** PostgreSQL finds a date inside the text of an array, and MySQL reads `true` as the year 2001. */
