@@ -277,8 +277,8 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     database.prepareInsert({ kind: "columns", table: sql, columns: used, key, skipsDuplicates, copy });
   const conversions = conversionsOf(config, sink.dialect);
   const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
-  // An insert must not overtake a row that stops the route, or the duplicate that it should yield to. An upsert can be
-  // repeated, so it does no harm if it overtakes a row that then fails.
+  // Inserts keep their order if a failure stops the route, or if the first of two duplicates must win. Upserts can be
+  // repeated after a stop, so they keep their order only if the table relates the rows of different keys.
   const isOrdered = (used: readonly ColumnInfo[]): boolean =>
     key.length === 0 ? context.stopsAtFailure === true || skipsDuplicates : dependsOnOtherRows(info, key, used);
   const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered }));

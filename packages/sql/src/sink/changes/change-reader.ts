@@ -227,7 +227,8 @@ export class ChangeReader {
   private clearAbsent(row: Map<ColumnInfo, Bound>, { operation, unchanged = [] }: ChangeEvent): void {
     const { cleared = [], kept = [] } = this.onAbsence ?? {};
     const unchangedColumns = unchanged.map((name) => this.payloads.map.find(name));
-    // Any absent column could hold an unchanged value that has no column of its name, or what a handler derives from one.
+    // Clear nothing if a step may have renamed an unchanged field, or a handler may derive other fields from it. The
+    // columns of those fields would look removed.
     if (unchangedColumns.includes(undefined) || (this.setup.hasHandler && unchanged.length > 0)) return;
 
     const isAbsent = (column: ColumnInfo): boolean => !row.has(column) && !unchangedColumns.includes(column);
