@@ -103,6 +103,36 @@ describe("pollSource", () => {
     expect(await consumer.receive(1, never).catch(isEndOfInput)).toBe(true);
   });
 
+  it("polls again in a drain if a commit finished while the server was asked whether it is drained", async () => {
+    const queue = ["a"];
+    let answer!: (isDrained: boolean) => void;
+    const isDrained = () => new Promise<boolean>((resolve) => (answer = resolve));
+    const poller = { poll: async () => queue.splice(0), ack: () => queue.push("unblocked"), isDrained };
+    const { openSource, clock } = setup(poller, true);
+    const consumer = await openSource();
+    const first = await consumer.receive(1, never);
+    const receiving = consumer.receive(1, never);
+    await clock.advance(0);
+
+    await first.commit();
+    answer(true);
+    expect(texts((await receiving).batch)).toEqual(["unblocked"]);
+  });
+
+  it("requests another read if a drain ends while a commit waits for the server", async () => {
+    const queue = ["a"];
+    let confirmAck!: () => void;
+    const ack = () => new Promise<void>((resolve) => (confirmAck = resolve));
+    const { openSource, context } = setup({ poll: async () => queue.splice(0), ack }, true);
+    const consumer = await openSource();
+    const committing = (await consumer.receive(1, never)).commit();
+    expect(await consumer.receive(1, never).catch(isEndOfInput)).toBe(true);
+
+    confirmAck();
+    await committing;
+    expect(context.accounting.source.rereads).toBe(1);
+  });
+
   it("reports the last known backlog and queries it at most once a second", async () => {
     const backlog = vi.fn(async () => 7);
     const { openSource, clock } = setup({ poll: async () => [], backlog });

@@ -157,10 +157,13 @@ class QueuePoller implements Poller<SqsMessage> {
     const { slowStart } = this;
     const messages = await (slowStart?.isActive ? this.receiveOne(slowStart, signal) : this.receiveBatch(max, signal));
     this.initial?.onPoll(messages);
-    if (this.rejected.size === 0) return messages;
     const dropped = new Set(messages.filter(({ MessageId }) => this.rejected.has(MessageId!)));
-    if (dropped.size > 0) await this.reject([...dropped]);
-    return messages.filter((message) => !dropped.has(message));
+    if (dropped.size === 0) return messages;
+
+    await this.reject([...dropped]);
+    const others = messages.filter((message) => !dropped.has(message));
+    // Poll again instead of returning nothing, which could end a drain before SQS counts the returned messages.
+    return others.length > 0 || signal.aborted ? others : this.poll(max, signal);
   }
 
   private async receiveOne(slowStart: SlowStart, signal: AbortSignal): Promise<SqsMessage[]> {

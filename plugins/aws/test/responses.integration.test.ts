@@ -4,11 +4,12 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
+import { errors as sdkErrors } from "@mqb/sdk";
 import { FakeClock, fakeContext, messages } from "@mqb/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
-import { LOGIN, send } from "./servers.ts";
+import { LOGIN, send, testBridge } from "./servers.ts";
 
 const BODY = { Body: "a", MD5OfBody: createHash("md5").update("a").digest("hex") };
 const denied = { __type: "com.amazonaws.sqs#AccessDenied", message: "denied" };
@@ -68,6 +69,32 @@ it.each([
   const { address } = await scripted({ SendMessageBatch: { __type: `com.amazonaws.sqs#${name}`, message: "no" } });
   const { errors } = await send({ ...LOGIN, ...address }, messages(1));
   expect(errors.get(0)).toMatchObject({ code, kind: "connection" });
+});
+
+it("drains until a dropped message has used its receives, even if the approximate count of the queue is 0", async () => {
+  const maxReceiveCount = 10;
+  let receives = 0;
+  let isVisible = true;
+  const RedrivePolicy = JSON.stringify({ maxReceiveCount });
+  const { address } = await scripted({
+    GetQueueAttributes: { Attributes: { RedrivePolicy, ApproximateNumberOfMessages: "0" } },
+    get ReceiveMessage() {
+      if (!isVisible || receives === maxReceiveCount) return {};
+      isVisible = false;
+      receives += 1;
+      const Attributes = { ApproximateReceiveCount: String(receives) };
+      return { Messages: [{ ...BODY, MessageId: "dropped", ReceiptHandle: "handle", Attributes }] };
+    },
+    get ChangeMessageVisibilityBatch() {
+      isVisible = true;
+      return {};
+    },
+  });
+  const { sink, drain } = testBridge();
+  sink.failWhen(() => sdkErrors.REJECTED({ target: "the sink" }));
+
+  await drain({ ...LOGIN, ...address });
+  expect(receives).toBe(maxReceiveCount);
 });
 
 it("signs with credentials from the environment and the region of the queue", async () => {

@@ -135,6 +135,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   private readonly unsettled = new Set<OpenDelivery<Item>>();
   /** The number of commits that wait for the server. */
   private commitsInFlight = 0;
+  private finishedCommits = 0;
   private handlers: AckHandlers<Item> = {};
   private reporter: StatusReporter | undefined;
   private cancelRenewal: (() => void) | undefined;
@@ -311,18 +312,25 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
         await this.endAtBacklog(signal);
         continue;
       }
+      const commitsBefore = this.finishedCommits;
       if (!(await this.fill(max, signal)) || !isWaiting() || this.isHandedOver) continue;
       if (drain && this.capabilities.bounded) {
         const drained = await this.checkDrained(signal);
-        if (!isWaiting()) break;
-        this.endIsTentative = this.unsettled.size > 0;
-        if (drained) throw endOfInput();
-        // The end of input makes the route settle its messages, which frees the prefetch window.
-        if (this.endIsTentative && clock.monotonic() - startedAt >= WINDOW_IDLE_MS) throw endOfInput();
+        // A commit may have returned or unblocked messages since the server answered, so ask again after one.
+        if (!isWaiting() || this.finishedCommits !== commitsBefore) continue;
+        this.endIfDrained(drained, clock.monotonic() - startedAt);
       }
       await this.idle(signal);
     }
     return isClosed() ? EMPTY_DELIVERY : this.takeBuffered(max);
+  }
+
+  /** Reports the end of input if the server is drained, or unsettled messages seem to block the prefetch window. */
+  private endIfDrained(isDrained: boolean, idleMs: number): void {
+    this.endIsTentative = this.unsettled.size + this.commitsInFlight > 0;
+    if (isDrained) throw endOfInput();
+    // The end of input makes the route settle its messages, which frees the prefetch window.
+    if (this.endIsTentative && idleMs >= WINDOW_IDLE_MS) throw endOfInput();
   }
 
   private takeBuffered(max: number): Delivery {
@@ -509,6 +517,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       throw this.connection.classify(error);
     } finally {
       this.commitsInFlight -= 1;
+      this.finishedCommits += 1;
     }
 
     const returned = entries.length - acked.length - rejected.length - kept.length;
