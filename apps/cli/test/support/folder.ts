@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach } from "vitest";
+import { beforeEach, onTestFinished } from "vitest";
 import { type Finished, runCli, scratchFolder } from "./cli.ts";
 
 /** A temporary working directory for each test. */
@@ -14,8 +14,9 @@ export function folderPerTest(): Folder {
   let scratch: ReturnType<typeof scratchFolder>;
   beforeEach(() => {
     scratch = scratchFolder();
+    // Remove the folder last, after the test's own `onTestFinished` hooks have stopped the processes that write to it.
+    onTestFinished(scratch.remove);
   });
-  afterEach(() => scratch.remove());
   return {
     get path() {
       return scratch.path;
