@@ -81,7 +81,7 @@ export class HiddenColumns {
       }
     }
 
-    // Storing the list without a column that has left would let the next start pass.
+    // Keep the stored list while a hidden column is missing, so that the next start fails too.
     const storesList = left.length > 0 ? forgets : known.size > before.length;
     if (storesList) {
       await fieldChecks?.store?.write(key, [...known]);

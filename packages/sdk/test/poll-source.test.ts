@@ -107,7 +107,7 @@ describe("pollSource", () => {
     const queue = ["a"];
     let answer!: (isDrained: boolean) => void;
     const isDrained = () => new Promise<boolean>((resolve) => (answer = resolve));
-    const poller = { poll: async () => queue.splice(0), ack: () => queue.push("unblocked"), isDrained };
+    const poller = { poll: async () => queue.splice(0), ack: () => queue.push("b"), isDrained };
     const { openSource, clock } = setup(poller, true);
     const consumer = await openSource();
     const first = await consumer.receive(1, never);
@@ -116,7 +116,7 @@ describe("pollSource", () => {
 
     await first.commit();
     answer(true);
-    expect(texts((await receiving).batch)).toEqual(["unblocked"]);
+    expect(texts((await receiving).batch)).toEqual(["b"]);
   });
 
   it("requests another read if a drain ends while a commit waits for the server", async () => {

@@ -135,6 +135,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
   private readonly unsettled = new Set<OpenDelivery<Item>>();
   /** The number of commits that wait for the server. */
   private commitsInFlight = 0;
+  /** The number of commits that have ended. A drain uses it to notice a commit that overlapped its check for the end. */
   private finishedCommits = 0;
   private handlers: AckHandlers<Item> = {};
   private reporter: StatusReporter | undefined;
@@ -316,7 +317,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
       if (!(await this.fill(max, signal)) || !isWaiting() || this.isHandedOver) continue;
       if (drain && this.capabilities.bounded) {
         const drained = await this.checkDrained(signal);
-        // A commit may have returned or unblocked messages since the server answered, so ask again after one.
+        // Ask again if a commit ended meanwhile, because it may have made more messages available.
         if (!isWaiting() || this.finishedCommits !== commitsBefore) continue;
         this.endIfDrained(drained, clock.monotonic() - startedAt);
       }

@@ -22,7 +22,10 @@ export interface TableRecord {
   readonly receives?: string | undefined;
   /** The columns that mqb created in a table with `OWNER_MARK`, as the database names them. */
   readonly ownColumns?: readonly string[] | undefined;
-  /** The same for a table without the mark. The user may have created it in the place of one that had the mark. */
+  /**
+   * The columns that mqb added to a table without the mark. They are separate from `ownColumns`, which would be out of
+   * date if the user has replaced mqb's table with their own.
+   */
   readonly addedColumns?: readonly string[] | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
