@@ -20,6 +20,7 @@ import { coreErrors } from "../errors/errors.ts";
 import { describeError, isMqbError } from "../errors/mqb-error.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
 import { leavesGaps } from "./gaps.ts";
+import { type EndpointNames, namesOf } from "./label.ts";
 import { type Parsed, type ParsedEndpoint, parseEndpoint, reportUnknown } from "./parse-endpoint.ts";
 import { formatPath, type Path, splitPath } from "./path.ts";
 import { Problems } from "./problem.ts";
@@ -40,7 +41,7 @@ export interface ResolvedMiddleware {
 }
 
 /** A validated endpoint. Its capabilities include changes made by its middlewares. */
-export interface ResolvedEndpoint {
+export interface ResolvedEndpoint extends EndpointNames {
   readonly type: string;
   readonly side: Side;
   readonly definition: EndpointDefinition;
@@ -122,7 +123,9 @@ export function resolveEndpoint(
   const layers = guarded(report, () => layersOf(definition, side, own, middlewares));
   if (!layers) return undefined;
   const children = [...own.children, ...middlewares.flatMap((one) => one.children)];
-  return { type, side, definition, config, path: problems.path, configPath: report.path, children, effects, ...layers };
+  const paths = { path: problems.path, configPath: report.path };
+  const shown = namesOf(found, config, scope.registry);
+  return { type, side, definition, config, children, effects, ...paths, ...shown, ...layers };
 }
 
 /** Applies `EndpointDefinition.aliasConfig` if `key`, under which the configuration is written, is an alias. */

@@ -120,6 +120,11 @@ export interface EndpointDefinition<C = unknown> {
   effects?(config: C, context: CheckContext): MessageEffects | undefined;
   /** The option that is set to the route's name, before validation, if the user omits it. Default: none. */
   readonly nameField?: string;
+  /**
+   * Returns how logs and `mqb explain` name the endpoint, such as `sqs://orders`. It must not contain secrets.
+   * Default: the URI scheme, the option `url` without its credentials and query, and the option `table` or `nameField`.
+   */
+  label?(config: C): string;
   /** The source. Without it, using the endpoint as an input is a configuration error. */
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
   /** The sink. Without it, using the endpoint as an output is a configuration error. */

@@ -19,7 +19,7 @@ import { acquireClient, type ClientDefinition, connectClient } from "./connectio
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
 import { defineSchemes, type UriOptions } from "./uri.ts";
 
-type Passthrough = "description" | "schema" | "aliases" | "nameField" | "check" | "pin";
+type Passthrough = "description" | "schema" | "aliases" | "nameField" | "label" | "check" | "pin";
 
 /** The `commands` of a connector. `resume` and `checkpoint` default to those of its source, such as a `cursorSource`. */
 export interface ConnectorCommands<Config, Client> extends Omit<EndpointCommands<Config>, "probe"> {
