@@ -16,7 +16,7 @@ export interface LoggerOptions {
   readonly now: () => number;
 }
 
-/** Writes one redacted line per entry: `2026-01-31T12:00:00.000Z WARN  message key=value`, or a JSON object. */
+/** Writes one redacted line per entry: `2026-01-31T12:00:00.000Z WARN  route: message key=value`, or a JSON object. */
 export function createLogger(options: LoggerOptions): Logger {
   const formatLine = { plain: plainLine, json: jsonLine, brief: briefLine }[options.format];
   const write = options.format === "brief" ? withoutRepeats(options) : options.write;
@@ -68,21 +68,24 @@ export function environmentFilter(environment: NodeJS.ProcessEnv): LogFilter | u
 
 function plainLine(level: Level, message: string, fields: LogFields | undefined, options: LoggerOptions): string {
   const name = level.toUpperCase().padEnd(5);
-  const body = bodyOf(
-    message + pairsOf(withoutRepeatedError(fields ?? {}, message), options.redactor),
-    options.redactor,
-  );
+  const prefix = typeof fields?.["route"] === "string" ? `${fields["route"]}: ` : "";
+  const body = bodyOf(prefix + textOf(message, fields, options.redactor), options.redactor);
   return `${new Date(options.now()).toISOString()} ${options.paint?.(level, name) ?? name} ${body}\n`;
 }
 
 const LABELS: Readonly<Partial<Record<Level, string>>> = { warn: "warning:", error: "error:" };
 
 function briefLine(level: Level, message: string, fields: LogFields | undefined, options: LoggerOptions): string {
-  const { route: _route, code: _code, hint, ...others } = fields ?? {};
-  const news = withoutRepeatedError(others, message);
-  const text = message + pairsOf(news, options.redactor) + (typeof hint === "string" ? `\nhint: ${hint}` : "");
+  const text = textOf(message, fields, options.redactor);
   const label = LABELS[level];
   return `${label ? `${options.paint?.(level, label) ?? label} ` : ""}${bodyOf(text, options.redactor)}\n`;
+}
+
+/** The message and its fields, with the hint on its own line. Only JSON has the fields `route` and `code`. */
+function textOf(message: string, fields: LogFields | undefined, redactor: Redactor): string {
+  const { route: _route, code: _code, hint, ...others } = fields ?? {};
+  const pairs = pairsOf(withoutRepeatedError(others, message), redactor);
+  return message + pairs + (typeof hint === "string" ? `\nhint: ${hint}` : "");
 }
 
 function withoutRepeatedError(fields: LogFields, message: string): [string, unknown][] {

@@ -17,7 +17,7 @@ import {
   storedCheckpoint,
   storeScheme,
 } from "@mqb/sdk";
-import { checkCheckpointFormat, checkpointErrors, type StoredCheckpoint } from "@mqb/sdk/unstable";
+import { checkCheckpointFormat, checkpointErrors, checkpointHolder, type StoredCheckpoint } from "@mqb/sdk/unstable";
 
 /** The position that this route last read or wrote. */
 const KNOWN_POSITION = sessionKey<string | undefined>("stored position");
@@ -121,7 +121,7 @@ export class ChangeCheckpoint {
     session.set(KNOWN_POSITION, stored);
     logStart(
       context,
-      this.setup.holder ?? `checkpoint "${this.setup.id}"`,
+      this.setup.holder ?? checkpointHolder(this.setup.id),
       stored && `after ${stored}`,
       "the current state of the database",
     );

@@ -123,7 +123,7 @@ export class HeaderEncoder {
     const ordinary = plain.filter((entry) => !isRestoration(entry));
     const others = [...packed, ...plain.filter(isRestoration)];
     if (ordinary.length === maxCount && others.every(isRestoration)) {
-      this.omitted.report(others[0]![0], `the output allows only ${maxCount} headers`);
+      this.omitted.report(others[0]![0], `the target allows only ${maxCount} headers`);
       return [ordinary, []];
     }
     const overflow = ordinary.splice(maxCount - 1);
@@ -132,7 +132,7 @@ export class HeaderEncoder {
       const { log } = this.context;
       const example = JSON.stringify(overflow[0]![0].slice(0, 100));
       log.warn(
-        `the output allows only ${maxCount} headers; others, such as ${example}, are sent in ${PACKED_METADATA}`,
+        `the target allows only ${maxCount} headers; others, such as ${example}, are sent in ${PACKED_METADATA}`,
       );
     }
     return [ordinary, [...others, ...overflow]];

@@ -131,6 +131,7 @@ export { withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export { Coverage } from "./position/coverage.ts";
 export { copyPositionName, routeFolder } from "./position/names.ts";
+export { checkpointHolder } from "./position/start-log.ts";
 export { hasExited } from "./process-identity.ts";
 export { ReconnectingPublisher } from "./reconnecting-publisher.ts";
 export { shortenName } from "./shorten-name.ts";

@@ -1,6 +1,6 @@
 import { API_VERSION, type ControlKey, defineConnector, definePlugin, type Plugin } from "@mqb/sdk";
 import { client } from "./client.ts";
-import { type AmqpOptions, check, schema, URL_PARAMETERS } from "./config.ts";
+import { type AmqpOptions, check, parseUrls, schema, URL_PARAMETERS } from "./config.ts";
 import { copy, examples, traits } from "./copy.ts";
 import { deadLetterStore } from "./dead-letters.ts";
 import { classify } from "./errors.ts";
@@ -84,6 +84,10 @@ const plugin: Plugin = definePlugin({
     description: "RabbitMQ queues and exchanges (AMQP 0-9-1).",
     schema,
     nameField: "queue",
+    label({ url, queue, exchange }, side) {
+      const servers = parseUrls(url).map(({ protocol, host }) => `${protocol}//${host}`);
+      return `${servers.join(",")} ${(side === "output" && exchange) || queue}`;
+    },
     messaging({ exchange, routing_key, queue }, { side }) {
       const parts = side === "input" ? [queue] : [exchange, routing_key ?? queue];
       return { system: "rabbitmq", destination: parts.filter(Boolean).join(":") };

@@ -76,6 +76,8 @@ const plugin: Plugin = definePlugin({
     name: "aws",
     description: "Amazon SQS queues and Amazon SNS topics",
     schema,
+    label: ({ queue_url, topic_arn }) =>
+      queue_url ? `sqs://${queue_url.split("/").at(-1)}` : `sns://${topic_arn?.split(":").at(-1)}`,
     messaging: ({ queue_url, topic_arn }) =>
       queue_url
         ? { system: "aws_sqs", destination: addressOf(queue_url).path.split("/").at(-1) }

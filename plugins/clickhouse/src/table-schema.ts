@@ -16,7 +16,7 @@ import { loadEngine } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { columnName, MAX_NAME_BYTES, withColumnNames } from "./column-names.ts";
 import { columnDefinition, digitsOf, leafType, neutralType } from "./column-types.ts";
-import { type Config, targetOf } from "./config.ts";
+import type { Config } from "./config.ts";
 import { isAlterForbidden } from "./errors.ts";
 import { safeKey } from "./foreign-sql.ts";
 import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } from "./inferred-columns.ts";
@@ -109,7 +109,7 @@ export class TableSchema {
       if (definition === undefined) return false;
       const statement = `CREATE TABLE IF NOT EXISTS ${quoteTable(name)} ${definition} COMMENT ${quoteString(OWNER_MARK)}`;
       await client.rows(statement, { signal });
-      creationLog(log).info(`created ${targetOf({ ...config, table: name })} ${definition}`);
+      creationLog(log).info(`created the table ${name} ${definition}`);
       this.warnOfShortNames(source, samples, (column) => definition.includes(quoteName(column)));
     }
     this.prefix = [];

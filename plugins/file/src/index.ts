@@ -32,6 +32,10 @@ const MAX_RECORD_BYTES = 1024 * 1024 * 1024;
 export const file = defineEndpoint<FileConfig>({
   description: "Reads, follows or appends to a file, pipe or standard stream, and reads directories and glob patterns.",
   schema: fileConfig,
+  label({ path }, side) {
+    if (side === "input") return isStdin(path) ? "stdin" : path;
+    return isStdout(path) ? "stdout" : path;
+  },
   check: checkFile,
   openBacklog,
   commands: {

@@ -104,7 +104,7 @@ export async function openCapture(
     await checkpoint?.write(start);
     session.set(START, start);
     if (!checkpoint && mode.startsWith("capture") && !context.drain && config.last == null)
-      context.log.warn(`the position in ${context.target} is not stored; set cursor_id to resume after a restart`);
+      context.log.warn(`${context.target} has no checkpoint; set cursor_id to resume after a restart`);
   }
   const operationTime = await awaitMajority(client, collection);
   // A time series collection is also a view.

@@ -80,7 +80,7 @@ export const source = pushSource<Config, Client, Received>({
     if (!ephemeralSetting(config)) {
       await claimSession(client, config, context);
       const resumes = client.sessionPresent ? "at the queued messages" : undefined;
-      logStart(context, `session "${client.mqtt.options.clientId}"`, resumes, "the retained and new messages");
+      logStart(context, `session ${client.mqtt.options.clientId}`, resumes, "the retained and new messages");
     }
     if (session.has(SUBSCRIBED) && !client.sessionPresent && !ephemeralSetting(config))
       log.warn(`the broker no longer has the session for ${target}; messages queued in it may be lost`);

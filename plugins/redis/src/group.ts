@@ -55,7 +55,7 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
   // XGROUP CREATE fails on a full server or without permission even if the group exists.
   const exists = await client.xpending(stream, group).catch(ignore("NOGROUP"));
   const first = config.read_from_start ? "the first entry" : "the configured start";
-  logStart(context, `consumer group "${group}"`, exists ? "after the acknowledged entries" : undefined, first);
+  logStart(context, `group ${group}`, exists ? "after the acknowledged entries" : undefined, first);
   if (exists) {
     if (existed || !config.read_from_start) return;
     if (!(await groupInfo(client, stream, group).catch(ignore("NOPERM")))?.startsLate) return;

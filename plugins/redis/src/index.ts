@@ -83,6 +83,7 @@ const plugin: Plugin = definePlugin({
     description: "Redis Streams with consumer groups, lists, Pub/Sub channels and keys",
     schema,
     nameField: "stream",
+    label: (config) => `redis://${parseUrl(config.url).label} ${config[kindOf(config)]}`,
     messaging(config, context) {
       if (kindOf(config) !== "stream") return { system: "redis", destination: config.list ?? config.channel };
       const group = joinsGroup(config) ? groupOf(config, context) : undefined;

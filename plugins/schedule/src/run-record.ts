@@ -76,9 +76,7 @@ export function runRecord(
   async function read(): Promise<Runs> {
     const runs = decode(await record.read(), key);
     if (runs.through === undefined || runs.through <= clock.now() + MAX_CLOCK_SKEW_MS) return runs;
-    log.warn(
-      `route ${route}: ignored a run at ${new Date(runs.through).toISOString()}; check the clocks of the replicas`,
-    );
+    log.warn(`ignored a run at ${new Date(runs.through).toISOString()}; check the clocks of the replicas`);
     return { ...runs, through: undefined };
   }
 

@@ -210,8 +210,8 @@ export class ScheduledRoute implements Route {
   private async followSchedule(): Promise<unknown> {
     const { clock, log } = this.context;
     const { signal } = this.stopping;
-    if (this.nextAt === undefined) log.warn(`route ${this.name}: its schedule has no time in the future`);
-    else log.info(`route ${this.name}: the first run is at ${new Date(this.nextAt).toISOString()}`);
+    if (this.nextAt === undefined) log.warn("the schedule has no time in the future");
+    else log.info(`the first run is at ${new Date(this.nextAt).toISOString()}`);
     while (this.nextAt !== undefined && !signal.aborted) {
       const due = this.nextAt;
       const now = clock.now();
@@ -230,7 +230,7 @@ export class ScheduledRoute implements Route {
     if (job?.run || this.isPaused) {
       this.runs.skipped += 1;
       const reason = this.isPaused ? "the route is paused" : "the previous run has not ended";
-      this.context.log.warn(`route ${this.name}: skipped the run at ${new Date(due).toISOString()}: ${reason}`);
+      this.context.log.warn(`skipped the run at ${new Date(due).toISOString()}: ${reason}`);
     } else if (!job) void this.begin(due);
   }
 
@@ -279,7 +279,7 @@ export class ScheduledRoute implements Route {
       if ("finish" in claim) return await this.run(job, claim);
       this.last = claim;
       if (job.due !== due) continue;
-      this.context.log.info(`route ${this.name}: the run of another replica ${claim.outcome}`);
+      this.context.log.info(`the run of another replica ${claim.outcome}`);
       this.job = undefined;
       return undefined;
     }
@@ -303,7 +303,7 @@ export class ScheduledRoute implements Route {
     const outcome = error === undefined ? result.outcome : "failed";
     const counts = { received, delivered: delivered + replied };
     const summary = { startedAt, endedAt: clock.now(), outcome, ...counts, ...this.describe(error) };
-    log.info(`route ${this.name}: the run ${outcome}`, counts);
+    log.info(`the run ${outcome}`, counts);
     // Another replica takes over a run that was interrupted.
     const isInterrupted = this.stopping.signal.aborted && result.outcome !== "completed";
     if (claim) await this.tryStore("store the result", claim.finish(summary, isInterrupted ? undefined : job.due));
@@ -369,12 +369,12 @@ export class ScheduledRoute implements Route {
       (isDone) => (isDone ? undefined : "its store did not respond"),
       describeError,
     );
-    if (reason !== undefined) log.warn(`route ${this.name}: failed to ${action} of its schedule: ${reason}`);
+    if (reason !== undefined) log.warn(`failed to ${action} of its schedule: ${reason}`);
   }
 
   private logFailure(error: unknown): void {
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    this.context.log.error(`route ${this.name}: ${describeError(error)}`, hint === undefined ? undefined : { hint });
+    this.context.log.error(describeError(error), hint === undefined ? undefined : { hint });
   }
 
   private finish(error: unknown): void {

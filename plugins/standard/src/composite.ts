@@ -42,7 +42,7 @@ export function combineCapabilities(children: readonly ResolvedChild[]): OutputC
     ...(all.some((item) => item.writesChangesToColumns) && { writesChangesToColumns: true }),
     ...(all.some((item) => item.completesUpdates) &&
       all.every((item) => item.completesUpdates || item.readOnly) && { completesUpdates: true }),
-    ...(all.some(needsOrder) && { keepsOrder: "contains an output that needs the order" }),
+    ...(all.some(needsOrder) && { keepsOrder: "contains a target that depends on ordering" }),
     ...(requiresPositions === undefined ? {} : { requiresPositions }),
   };
 }

@@ -27,7 +27,7 @@ export const last = defineMiddleware({
   description: "Reads a drain to its end and passes on only the last messages, like tail",
   schema: lastSchema,
   readOnly: true,
-  effects: () => ({ losesPositions: true, hazard: { reason: "selects other messages once the input has grown" } }),
+  effects: () => ({ losesPositions: true, hazard: { reason: "selects other messages once the source has grown" } }),
   preservesPayload: true,
   input(inner, { count }, context) {
     if (context.drain && !context.below.advances) return lastMessages(inner, count, context);

@@ -65,7 +65,7 @@ export const request = defineEndpoint({
     writes: { metadata: ["generated"] },
     hazard: {
       reason: "forwards a reply, which may differ on a replay",
-      remedy: "use the lookup middleware for a query",
+      remedy: "use the lookup step for a query",
     },
   }),
   structural: true,

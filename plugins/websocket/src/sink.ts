@@ -21,7 +21,7 @@ export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
     const omitted = new OmittedMetadata({ log });
     let ignored = 0;
     socket.on("message", () => {
-      if (ignored++ === 0) log.warn(`${target} sends messages, which a websocket output ignores`);
+      if (ignored++ === 0) log.warn(`${target} sends messages, which a WebSocket target ignores`);
     });
     // The sink must read to receive pongs and the close frame.
     server.setPaused(false);

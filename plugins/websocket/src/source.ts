@@ -85,7 +85,7 @@ function warnWithoutReplies(inner: Consumer, { log }: OpenContext): Consumer {
         commit(dispositions) {
           if (!warned && batch.length > 0 && (dispositions?.some(({ type }) => type === "ack") ?? true)) {
             warned = true;
-            log.warn("with `execution_mode: direct_only` clients expect replies, but the output gives none");
+            log.warn("with `execution_mode: direct_only` clients expect replies, but the target gives none");
           }
           return commit(dispositions);
         },

@@ -176,15 +176,15 @@ export function createBridge(options: BridgeOptions): Bridge {
   };
   const routes = new Map<string, Route>();
   const scopeOf = (route: string): BridgeScope => ({ ...scope, log: routeLogger(scope.log, route) });
-  const logWarnings = (log: Logger, prefix: string, problems: readonly Problem[]): void => {
+  const logWarnings = (log: Logger, problems: readonly Problem[]): void => {
     for (const { level, message, hint, code } of problems)
-      if (level === "warning") log.warn(`${prefix}${message}${hint === undefined ? "" : `; ${hint}`}`, { code });
+      if (level === "warning") log.warn(`${message}${hint === undefined ? "" : `; ${hint}`}`, { code });
   };
   const resolveDirect = (config: unknown, side: Side, own: OpenScope): ResolvedEndpoint => {
     const isUri = typeof config === "string" && config !== "null";
     const expanded = isUri ? scope.registry.service("uris")?.endpoint(config, side, scope.registry) : undefined;
     const resolved = resolveToOpen(expanded ?? config, side, [side], own);
-    logWarnings(scope.log, "", endpointWarnings(resolved));
+    logWarnings(scope.log, endpointWarnings(resolved));
     return resolved;
   };
 
@@ -196,7 +196,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       const named = run.endpoints && new Map([...endpoints, ...Object.entries(run.endpoints)]);
       const own = { ...scopeOf(name), references: named ? referencesTo(named) : references };
       const { plan, problems, notices = [] } = checkEitherForm(name, config, { ...scope, references: own.references });
-      logWarnings(own.log, `route ${name}: `, problems);
+      logWarnings(own.log, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
       if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
@@ -204,7 +204,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       if ("handler" in run) throw new TypeError(`the handler of route "${name}" belongs in its configuration`);
       const module = plan.handler?.module;
       if (module && !scope.loadHandler) throw coreErrors.CANNOT_LOAD_HANDLER({ file: module.file });
-      for (const notice of notices) own.log.info(`route ${name}: ${notice}`);
+      for (const notice of notices) own.log.info(notice);
       const route = createRoute(plan, run, own);
       routes.set(name, route);
       return route;

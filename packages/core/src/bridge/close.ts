@@ -10,13 +10,13 @@ export type Closable = Pick<Consumer | Publisher, "close">;
 const CLOSE_TIMEOUT_MS = 2000;
 
 /** Closes an endpoint with a timeout. Logs failures and never rejects. */
-export async function closeEndpoint(end: Closable, name: string, { route, bridge }: RouteScope): Promise<void> {
+export async function closeEndpoint(end: Closable, name: string, { bridge }: RouteScope): Promise<void> {
   const { clock, log } = bridge;
   try {
     if (await within(clock, CLOSE_TIMEOUT_MS, (async () => await end.close())())) return;
-    log.warn(`route ${route}: the ${name} did not close within ${CLOSE_TIMEOUT_MS} ms`);
+    log.warn(`the ${name} did not close within ${CLOSE_TIMEOUT_MS} ms`);
   } catch (error) {
-    log.warn(`route ${route}: closing the ${name} failed: ${describeError(error)}`);
+    log.warn(`closing the ${name} failed: ${describeError(error)}`);
   }
 }
 

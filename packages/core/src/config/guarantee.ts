@@ -1,13 +1,16 @@
 import type { Guarantee } from "../contract/capabilities.ts";
-import type { ReplayHazard } from "../contract/effects.ts";
+import type { MessagePart, ReplayHazard } from "../contract/effects.ts";
+import { mention } from "./label.ts";
 import type { MessageFlow } from "./message-flow.ts";
 import { overwrites, readerCondition, sourceOrder } from "./order.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 
 export interface InferredGuarantee {
   readonly level: Guarantee;
-  /** An explanation that names the limiting endpoint or middleware. */
+  /** An explanation that names the limiting endpoint or step. */
   readonly reason: string;
+  /** The reason in a few words, for the log line that has just named both endpoints. Default: `reason`. */
+  readonly summary?: string | undefined;
   /** How to reach the next level, if that is known. */
   readonly remedy?: string | undefined;
 }
@@ -19,6 +22,10 @@ export interface ReachedSink {
 }
 
 const ORDER: readonly Guarantee[] = ["at_most_once", "at_least_once", "effectively_once"];
+const REPEATS_MESSAGES: ReplayHazard = {
+  reason: "may write a repeated message twice",
+  summary: "a crash can repeat messages",
+};
 
 /** The delivery guarantee that follows from the declarations of every endpoint and middleware of a route. */
 export function inferGuarantee(
@@ -29,7 +36,9 @@ export function inferGuarantee(
   const guarantee = inferLevel(input, output, sinks);
   const { lossCondition } = input.hints;
   if (lossCondition === undefined || guarantee.level === "at_most_once") return guarantee;
-  return { ...guarantee, reason: `${guarantee.reason}; ${lossCondition}` };
+
+  const { reason, summary = reason } = guarantee;
+  return { ...guarantee, reason: `${reason}; ${lossCondition}`, summary: `${summary}; ${lossCondition}` };
 }
 
 function inferLevel(
@@ -42,29 +51,35 @@ function inferLevel(
     // The first entry is the outermost, so the first one above a durable layer is the one that weakens it.
     const weakening = input.middlewares.find(({ below }) => "redelivery" in below && below.redelivery === "durable");
     const reason = weakening
-      ? `the middleware "${weakening.name}" acknowledges messages before they are delivered`
-      : `the input "${input.type}" cannot redeliver a message after a crash`;
+      ? `the step "${weakening.name}" acknowledges messages before they are delivered`
+      : `${mention(input)} cannot redeliver a message after a crash`;
     const setting = input.hints.durableSetting;
-    return { level: "at_most_once", reason, ...(setting !== undefined && { remedy: `set ${setting} on the input` }) };
+    return { level: "at_most_once", reason, ...(setting !== undefined && { remedy: `set ${setting} on the source` }) };
   }
-  if (!sink.confirms) return { level: "at_most_once", reason: `the output "${output.type}" does not confirm writes` };
+  if (!sink.confirms) return { level: "at_most_once", reason: `${mention(output)} does not confirm writes` };
   const hazard = sinks.map(hazardAt).find(Boolean);
   if (hazard) return { level: "at_least_once", ...hazard };
-  const reasons = new Set(sinks.flatMap(({ endpoint }) => describeIdempotence(endpoint) ?? []));
-  if (reasons.size === 0) return { level: "at_least_once", ...notIdempotent(output) };
+  const idempotent = sinks.flatMap(({ endpoint }) => describeIdempotence(endpoint) ?? []);
+  if (idempotent.length === 0) return { level: "at_least_once", ...notIdempotent(output) };
 
-  const reason = [...reasons].join(", and ");
   const replacing = sinks.find(({ endpoint }) => replacesRecords(endpoint))?.endpoint;
   if (replacing && sourceOrder(source) === "none") {
-    const reordering = `the input "${input.type}" has no order, so an old message can replace a newer one in the output "${replacing.type}"`;
+    const reordering = `${mention(input)} is unordered, so an old message can replace a newer one in ${mention(replacing)}`;
     return {
       level: "at_least_once",
       reason: reordering,
-      remedy: "use an input that keeps the order, such as a FIFO queue",
+      remedy: "use a source that preserves ordering, such as a FIFO queue",
     };
   }
+
   const condition = replacing && readerCondition(input);
-  return { level: "effectively_once", reason: condition ? `${reason}, provided that ${condition}` : reason };
+  const join = (texts: string[]) =>
+    [...new Set(texts)].join(", and ") + (condition ? `, provided that ${condition}` : "");
+  return {
+    level: "effectively_once",
+    reason: join(idempotent.map(({ reason }) => reason)),
+    summary: join(idempotent.map(({ summary }) => summary)),
+  };
 }
 
 /** A record that is keyed by the message id has only one version, and so has one that a unique key protects. */
@@ -80,16 +95,16 @@ function hazardAt({ endpoint, flow }: ReachedSink): ReplayHazard | undefined {
   // A plugin in JavaScript may declare `true`.
   if (!idempotent || !Array.isArray(idempotent.key)) return notIdempotent(endpoint);
   const parts = [...idempotent.key, ...(idempotent.values ?? [])];
-  const subject = `the output "${endpoint.type}"`;
+  const subject = mention(endpoint);
   if (parts.includes("generated")) {
     const reason = `${subject} uses a generated value, which differs on a replay`;
     return { reason, remedy: "replace ${gen:…} with a value of the message" };
   }
   if (parts.includes("metadata:mqb.id") && !flow.hasIdentity) {
-    const reason = `${subject} is keyed by mqb.id, which no middleware of this route sets`;
+    const reason = `${subject} is keyed by mqb.id, which no step of this route sets`;
     return {
       reason,
-      remedy: 'add id: "${payload:order_id}" to the input, or id: "${metadata:mqb.id}" if senders set it',
+      remedy: 'add id: "${payload:order_id}" to the steps, or id: "${metadata:mqb.id}" if senders set it',
     };
   }
   const difference = flow.difference(parts);
@@ -102,17 +117,29 @@ function isIdempotentByPosition({ output }: ResolvedEndpoint): boolean {
   return idempotent.key.includes("position");
 }
 
-function notIdempotent({ type, output }: ResolvedEndpoint): ReplayHazard {
-  const { hazard = { reason: "may write a repeated message twice" } } = output!;
-  return { ...hazard, reason: `the output "${type}" ${hazard.reason}` };
+function notIdempotent(endpoint: ResolvedEndpoint): ReplayHazard {
+  const { hazard = REPEATS_MESSAGES } = endpoint.output!;
+  return { ...hazard, reason: `${mention(endpoint)} ${hazard.reason}` };
 }
 
-function describeIdempotence({ type, output }: ResolvedEndpoint): string | undefined {
-  const { idempotent } = output!;
+function describeIdempotence(endpoint: ResolvedEndpoint): { reason: string; summary: string } | undefined {
+  const { idempotent } = endpoint.output!;
   if (!idempotent) return undefined;
-  const key = idempotent.key.length > 0 ? idempotent.key.join(", ") : "its content";
+
+  const parts = idempotent.key.map(describePart).join(", ");
+  const key = parts === "" ? "its content" : `the key ${parts}`;
   const condition = idempotent.verifies === undefined ? "" : ` (startup verifies that ${idempotent.verifies})`;
-  return `the output "${type}" recognizes a replayed message by ${key}${condition}`;
+  return {
+    reason: `${mention(endpoint)} recognizes a repeated message by ${key}${condition}`,
+    summary: parts === "" ? "a repeat is recognized by its content" : `key ${parts}`,
+  };
+}
+
+/** Names a payload field as the option `key` does. Metadata keeps its prefix, as in `metadata:tenant`. */
+function describePart(part: MessagePart): string {
+  if (part === "id") return "message id";
+  if (part === "position") return "source position";
+  return part.replace(/^payload:/, "");
 }
 
 /** The reason for a guarantee, followed by the remedy if there is one. */

@@ -1,3 +1,4 @@
+import type { Side } from "../contract/context.ts";
 import type { EndpointDefinition } from "../contract/definition.ts";
 import { displayUrl } from "../contract/secrets.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
@@ -11,22 +12,36 @@ export interface EndpointNames {
   readonly label: string;
 }
 
-/** The scheme, host and path of a URL. `URL` cannot parse lists of hosts, or addresses without a scheme. */
-const URL_PARTS = /^(?:([a-z][\w+.-]*):\/\/)?(?:.*@)?([^/?#]*)([^?#]*)/is;
+interface ValidEndpoint {
+  readonly config: unknown;
+  readonly side: Side;
+  readonly children: readonly EndpointNames[];
+}
 
-/** Returns the names of an endpoint with a validated configuration. */
+/** Returns the names of an endpoint. A structural one is labeled by its nested endpoints: `fanout(a.csv, b.csv)`. */
 export function namesOf(
   { name: type, definition }: Registered<EndpointDefinition>,
-  config: unknown,
+  { config, side, children }: ValidEndpoint,
   registry: Registry,
 ): EndpointNames {
   const options = isMap(config) ? config : {};
-  const schemes = schemesOf(type, registry);
-  const ownLabel = definition.label?.(config);
+  const ownLabel = definition.label?.(config, side);
 
-  const written = /^[\w+.-]+(?=:)/.exec(ownLabel ?? String(options["url"]))?.[0] ?? "";
-  const scheme = schemes.includes(written) ? written : (schemes[0] ?? type);
-  return { scheme, label: ownLabel ?? defaultLabel(scheme, options, definition.nameField) };
+  // Of an endpoint's schemes, prefer the one that its address has: `sqlx` has both `postgres` and `sqlite`.
+  const schemes = schemesOf(type, registry);
+  const written = /^[\w+.-]+(?=:\/\/)/.exec(ownLabel ?? String(options["url"]))?.[0];
+  const scheme = schemes.find((name) => name === written) ?? schemes[0] ?? type;
+
+  if (ownLabel !== undefined) return { scheme, label: ownLabel };
+  if (children.length > 0) return { scheme, label: `${scheme}(${children.map(({ label }) => label).join(", ")})` };
+
+  const protocol = schemes.length > 0 ? scheme : (written ?? type);
+  return { scheme, label: defaultLabel(protocol, options, definition.nameField) };
+}
+
+/** Names an endpoint within a sentence, such as `the postgres target`. */
+export function mention({ scheme, side }: { readonly scheme: string; readonly side: Side }): string {
+  return `the ${scheme} ${side === "input" ? "source" : "target"}`;
 }
 
 /** The schemes of an endpoint type, in the order in which its plugins declare them. */
@@ -35,12 +50,24 @@ function schemesOf(type: string, { plugins }: Registry): string[] {
   return all.filter(([, { endpoint }]) => endpoint === type).map(([scheme]) => scheme);
 }
 
-function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>, nameField = ""): string {
-  const { url, path, table, [nameField]: name } = options;
-  if (typeof url !== "string") return typeof path === "string" ? `${scheme}:${path}` : scheme;
+/** Builds a label from the conventional options. See `EndpointDefinition.label`. */
+function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>, nameField = "table"): string {
+  const text = (name: string) => (typeof options[name] === "string" ? options[name] : undefined);
+  const [url, path, name] = [text("url"), text("path") ?? text("database"), text(nameField)];
+  if (url === undefined) return path === undefined ? scheme : `${scheme}:${path}`;
 
-  const [, , host = "", pathname = ""] = URL_PARTS.exec(url) ?? [];
-  const address = displayUrl({ protocol: `${scheme}:`, host, pathname }).replace(/\/$/, "");
-  if (typeof table === "string") return `${address} ${table}`;
-  return typeof name === "string" ? `${address}/${name}` : address;
+  const { host, pathname } = splitUrl(url);
+  const location = pathname === "" && path !== undefined ? path.replace(/^\/?/, "/") : pathname;
+  const address = displayUrl({ protocol: `${scheme}:`, host, pathname: location });
+  if (name === undefined) return address;
+
+  // A topic is the path of its URI. A table or collection is an option, so it stands apart.
+  return location === "" && nameField !== "table" ? `${address}/${name}` : `${address} ${name}`;
+}
+
+/** Drops the scheme, credentials and query. `URL` cannot parse lists of servers, or an address without a scheme. */
+function splitUrl(url: string): { readonly host: string; readonly pathname: string } {
+  const bare = url.replace(/[?#].*/s, "").replace(/(?<=^|,)(?:[\w+.-]+:\/\/)?(?:[^/]*@)?/g, "");
+  const [host = "", ...segments] = bare.replace(/\/$/, "").split("/");
+  return { host, pathname: segments.map((segment) => `/${segment}`).join("") };
 }

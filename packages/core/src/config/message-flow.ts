@@ -1,6 +1,7 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { MessageEffects, MessagePart, ReplayHazard } from "../contract/effects.ts";
 import { CHANGE_PREFIX, IDENTITY_KEY, matchesKey, SOURCE_PART, SOURCE_PREFIX } from "../message/origin.ts";
+import { mention } from "./label.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 
 /** What is known about the messages of one source at one point of a route. */
@@ -17,7 +18,7 @@ interface Flow {
 
 /** A component that messages pass through. */
 export interface Stage {
-  /** Such as `the middleware "edit"`. */
+  /** Such as `the step "edit"`. */
   readonly subject: string;
   readonly effects: MessageEffects | undefined;
   /** The remedy for a part that it generates. */
@@ -27,10 +28,9 @@ export interface Stage {
 const ANY_KEY = ["*", `${SOURCE_PREFIX}*`];
 const METADATA = "metadata:";
 const IDENTITY: MessagePart = `${METADATA}${IDENTITY_KEY}`;
-const USE_BUSINESS_KEY =
-  'key the output by a value of the message, such as with id: "${payload:order_id}" on the input';
+const USE_BUSINESS_KEY = 'key the target by a value of the message, such as with the step id: "${payload:order_id}"';
 const USE_POSITIONED_INPUT =
-  "read from a log with a group_id or a durable consumer, a table with a cursor_id, or a change stream, or else give the output a key";
+  "read from a log with a group_id or a durable consumer, a table with a cursor_id, or a change stream, or else give the target a key";
 const UNDECLARED: MessageEffects = {
   writes: { metadata: ["generated"] },
   hazard: {
@@ -57,7 +57,7 @@ export class MessageFlow {
   }
 
   static from(source: ResolvedEndpoint, capabilities: InputCapabilities): MessageFlow {
-    const subject = `the input "${source.type}"`;
+    const subject = mention(source);
     const parts = new Map<MessagePart, ReplayHazard>();
     const differing = [...(capabilities.volatile ?? [])];
     if (!capabilities.stableIds) differing.push("id");
@@ -132,7 +132,7 @@ function written(flow: Flow, { subject, effects = UNDECLARED, remedy }: Stage): 
   for (const [part, sources] of Object.entries(effects.writes ?? {}) as [MessagePart, readonly MessagePart[]][]) {
     let difference = differenceOf(flow, sources);
     if (sources.includes("generated"))
-      difference = differs(subject, part, remedy ?? "do not use that value in the output's key or in an upsert");
+      difference = differs(subject, part, remedy ?? "do not use that value in the target's key or in an upsert");
     if (part === "payload" || (part === "metadata" && difference))
       for (const member of flow.parts.keys()) if (namespaceOf(member) === part) parts.delete(member);
     // Keys that it does not set keep their values.
@@ -149,7 +149,7 @@ function positionLossAt(subject: string, effects: MessageEffects): ReplayHazard 
   if (effects === UNDECLARED)
     return { reason: `${subject} does not declare that it keeps positions`, remedy: UNDECLARED.hazard!.remedy };
   if (!effects.losesPositions) return undefined;
-  return { reason: `${subject} creates messages that have no position`, remedy: "remove it, or give the output a key" };
+  return { reason: `${subject} creates messages that have no position`, remedy: "remove it, or give the target a key" };
 }
 
 /** Returns the whole that includes a field or a metadata key. */
@@ -170,7 +170,7 @@ function partDifference({ source, capabilities, parts }: Flow, part: MessagePart
   const key = metadataKeyOf(part);
   if (key?.startsWith(SOURCE_PREFIX)) {
     const repeats = capabilities.positions !== "transient" && matchesKey(capabilities.originKeys ?? [], key);
-    return repeats ? undefined : differs(`the input "${source.type}"`, part, USE_BUSINESS_KEY);
+    return repeats ? undefined : differs(mention(source), part, USE_BUSINESS_KEY);
   }
   const namespace = namespaceOf(part);
   return namespace && parts.get(namespace);
@@ -218,7 +218,7 @@ function throughMiddlewares({ middlewares }: ResolvedEndpoint, outer: MessageFlo
   let flow = outer;
   for (const middleware of middlewares.toReversed()) {
     visit(middleware, flow, false);
-    const subject = `the middleware "${middleware.name}"`;
+    const subject = `the step "${middleware.name}"`;
     flow = flow.through({ subject, effects: middleware.effects });
   }
   return flow;
@@ -226,8 +226,8 @@ function throughMiddlewares({ middlewares }: ResolvedEndpoint, outer: MessageFlo
 
 export const HANDLER_REMEDY = `if its result depends only on the message, set deterministic: true; otherwise ${USE_BUSINESS_KEY}`;
 
-function endpointStage({ side, type, effects }: ResolvedEndpoint): Stage {
-  return { subject: `the ${side} "${type}"`, effects };
+function endpointStage(endpoint: ResolvedEndpoint): Stage {
+  return { subject: mention(endpoint), effects: endpoint.effects };
 }
 
 /** The endpoints that a structural endpoint reads from or writes to. */

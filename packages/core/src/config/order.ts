@@ -1,4 +1,5 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
+import { mention } from "./label.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
 /** Whether later messages wait for one that fails. */
@@ -9,7 +10,7 @@ export interface RouteOrder {
    * - `none`: later messages continue.
    */
   readonly scope: "all" | "key" | "none";
-  /** A clause that names the responsible component, such as `the output "sqlx" replaces records by key`. */
+  /** A clause that names the responsible component, such as `the postgres target replaces records by key`. */
   readonly reason: string;
   /** What the order depends on outside the route, as a clause. */
   readonly condition?: string | undefined;
@@ -30,30 +31,31 @@ export function sourceOrder({
 }
 
 /** See `RouteOrder.condition`. */
-export function readerCondition({ type, input }: ResolvedEndpoint): string | undefined {
-  return sourceOrder(input!) === "single-reader" ? `the input "${type}" has no other reader` : undefined;
+export function readerCondition(source: ResolvedEndpoint): string | undefined {
+  return sourceOrder(source.input!) === "single-reader" ? `${mention(source)} has no other reader` : undefined;
 }
 
 export function inferOrder(input: ResolvedInput, output: ResolvedOutput, hasHandlerKey: boolean): RouteOrder {
   const order = sourceOrder(input.input);
   const condition = readerCondition(input);
   const { keepsOrder } = input.input;
-  const requirement = keepsOrder ? `the input "${input.type}" ${keepsOrder}` : requirementOf(output);
+  const requirement = keepsOrder ? `${mention(input)} ${keepsOrder}` : requirementOf(output);
 
   let obstacle: string | undefined;
-  if (order === "none") obstacle = `the input "${input.type}" has no order`;
-  else if (input.input.listener) obstacle = `the input "${input.type}" returns a failure to its caller`;
+  if (order === "none") obstacle = `${mention(input)} is unordered`;
+  else if (input.input.listener) obstacle = `${mention(input)} returns a failure to its caller`;
 
   if (requirement && !obstacle) return { scope: "all", reason: requirement, condition };
   if (hasHandlerKey) return { scope: "key", reason: "the handler has a key", condition };
   // Whoever reads the output applies the changes. Concurrent requests have no order that could be kept.
   if (input.input.changes && !output.output.replies && !obstacle)
-    return { scope: "all", reason: `the output "${output.type}" passes on change events`, condition };
-  return { scope: "none", reason: obstacle ?? `the output "${output.type}" does not replace records by key` };
+    return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
+  return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
 }
 
 /** Why an output, or one nested in it, needs the order. The endpoints of middlewares receive other messages. */
-function requirementOf({ type, output, children, middlewares }: ResolvedEndpoint): string | undefined {
+function requirementOf(endpoint: ResolvedEndpoint): string | undefined {
+  const { output, children, middlewares } = endpoint;
   if (!output) return undefined;
 
   const ofMiddlewares = new Set(middlewares.flatMap((middleware) => middleware.children));
@@ -61,5 +63,5 @@ function requirementOf({ type, output, children, middlewares }: ResolvedEndpoint
   if (nested.some(Boolean) || !overwrites(output)) return nested.find(Boolean);
 
   const reason = output.keepsOrder ?? (output.appliesChanges ? "applies changes" : "replaces records by key");
-  return `the output "${type}" ${reason}`;
+  return `${mention(endpoint)} ${reason}`;
 }

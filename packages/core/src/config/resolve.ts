@@ -124,7 +124,7 @@ export function resolveEndpoint(
   if (!layers) return undefined;
   const children = [...own.children, ...middlewares.flatMap((one) => one.children)];
   const paths = { path: problems.path, configPath: report.path };
-  const shown = namesOf(found, config, scope.registry);
+  const shown = namesOf(found, { config, side, children: own.children }, scope.registry);
   return { type, side, definition, config, children, effects, ...paths, ...shown, ...layers };
 }
 

@@ -122,9 +122,9 @@ export interface EndpointDefinition<C = unknown> {
   readonly nameField?: string;
   /**
    * Returns how logs and `mqb explain` name the endpoint, such as `sqs://orders`. It must not contain secrets.
-   * Default: the URI scheme, the option `url` without its credentials and query, and the option `table` or `nameField`.
+   * Default: the option `url` without its credentials and query, then `path` or `database`, then `nameField` or `table`.
    */
-  label?(config: C): string;
+  label?(config: C, side: Side): string;
   /** The source. Without it, using the endpoint as an input is a configuration error. */
   readonly input?: EndpointSide<C, InputCapabilities, Consumer>;
   /** The sink. Without it, using the endpoint as an output is a configuration error. */

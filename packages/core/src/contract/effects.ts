@@ -21,6 +21,8 @@ export type MessagePart =
 export interface ReplayHazard {
   /** A clause that follows the name of the component, such as `counts a replayed message again`. */
   readonly reason: string;
+  /** For a sink: a few words for the route's first log line, such as `no key, so a crash can repeat rows`. Default: `reason`. */
+  readonly summary?: string | undefined;
   /** An instruction, such as `name the key in ON CONFLICT (…)`. */
   readonly remedy?: string | undefined;
 }

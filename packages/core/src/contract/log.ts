@@ -1,6 +1,10 @@
 import { describeError, isError } from "../errors/mqb-error.ts";
 
-/** The logging interface. Messages and fields must not contain payloads or secrets. */
+/**
+ * The logging interface. Messages and fields must not contain payloads or secrets.
+ *
+ * The entries of a route have its name in the field `route`, and not in the message. A remedy is in the field `hint`.
+ */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
@@ -52,7 +56,11 @@ export const stderrLogger: Logger = {
   warn(message, fields) {
     // The warning about a handler's dead letter is the only report of its exception.
     const stack = typeof fields?.["stack"] === "string" ? `\n${fields["stack"]}` : "";
-    console.error(`mqb: warning: ${message}${stack}`);
+    console.error(`mqb: warning: ${withRoute(message, fields)}${stack}`);
   },
-  error: (message) => console.error(`mqb: error: ${message}`),
+  error: (message, fields) => console.error(`mqb: error: ${withRoute(message, fields)}`),
 };
+
+function withRoute(message: string, fields: LogFields = {}): string {
+  return typeof fields["route"] === "string" ? `${fields["route"]}: ${message}` : message;
+}

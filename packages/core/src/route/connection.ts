@@ -7,6 +7,7 @@ import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
 import { writesLetterRecords } from "../config/check-dead-letter.ts";
 import { afterOpen } from "../config/delivery-policy.ts";
+import { mention } from "../config/label.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
@@ -419,8 +420,7 @@ export class Connection {
 
     const count = accounting.get("inFlight");
     if (count > 0 && !redelivers) {
-      const reason = `the input "${plan.input.type}" cannot redeliver`;
-      log.error(`route ${plan.name}: ${count} messages were read and not delivered; ${reason}`);
+      log.error(`${count} messages were read and not delivered; ${mention(plan.input)} cannot redeliver them`);
     }
     accounting.close(redelivers);
   }

@@ -1,12 +1,35 @@
 import { Backoff, backoffDelay } from "../contract/backoff.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { codeOf } from "../errors/mqb-error.ts";
+import { codeOf, describeError, rootCause } from "../errors/mqb-error.ts";
+import type { RetryWarning } from "./failure/attempts.ts";
 
 const MAX_DELAY_MS = 10_000;
 
 /** The backoff for reconnects: from `intervalMs` up to 10 s (or `intervalMs`, if larger). */
 export function createBackoff(intervalMs: number): Backoff {
   return new Backoff({ initialMs: intervalMs, maxMs: Math.max(MAX_DELAY_MS, intervalMs), minBaseMs: 50, jitter: 0.2 });
+}
+
+/** The codes with which Node reports that a server is down or unreachable. */
+const NETWORK_CODES: ReadonlySet<unknown> = new Set([
+  "ECONNREFUSED",
+  "ECONNRESET",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "ETIMEDOUT",
+]);
+
+/**
+ * Describes the error that a route reconnects after. If the route has been connected and the network fails, the warning is
+ * short and has no hint: the address has worked, so there is nothing to correct.
+ */
+export function describeReconnect(error: unknown, wasConnected: boolean): RetryWarning {
+  const text = describeError(error);
+  const cause = rootCause(error);
+  const code = (cause as NodeJS.ErrnoException | undefined)?.code;
+  if (!wasConnected || !NETWORK_CODES.has(code)) return { text, error };
+
+  return { text: text.replace(`: ${describeError(cause)}`, ` (${code})`), error, isComplete: true };
 }
 
 /** The reopen timeout if `startup_timeout_ms` is 0. */

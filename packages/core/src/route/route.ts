@@ -17,7 +17,7 @@ import { Connection, type ConnectionSettings } from "./connection.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
 import { connectionEndOf } from "./failure/interpret.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
-import { createBackoff, OpenTimeout } from "./reconnect.ts";
+import { createBackoff, describeReconnect, OpenTimeout } from "./reconnect.ts";
 import type { Injection } from "./source/injector.ts";
 import { FinishedWork } from "./state/finished-work.ts";
 import type { ConnectionEnd } from "./state/phase.ts";
@@ -149,7 +149,7 @@ export class RouteRun {
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.policy = plan.delivery;
     this.drops = new Drops(bridge.log);
-    this.retryLog = new RetryLog(plan.name, bridge);
+    this.retryLog = new RetryLog(bridge);
     this.accounting = new Accounting(undefined, { drops: this.drops, policy: plan.delivery });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
     this.settings = this.createSettings(run);
@@ -296,7 +296,6 @@ export class RouteRun {
 
     const health = new HealthMonitor(clock, accounting);
     const attempts = new Attempts({
-      route: plan.name,
       clock,
       log,
       retryLog,
@@ -338,8 +337,9 @@ export class RouteRun {
 
   /** The life of a route, from loading its handler to its result. */
   private async run(reportStart: (outcome: StartOutcome) => void): Promise<void> {
-    const { guarantee, handler, load } = this.plan;
-    this.bridge.log.info(`route ${this.name}: ${guarantee.level} (${guarantee.reason})`);
+    const { input, output, guarantee, handler, load } = this.plan;
+    const { level, reason, summary = reason } = guarantee;
+    this.bridge.log.info(`${input.label} → ${output.label}, ${level} (${summary})`);
     if (handler) await this.loadHandler();
 
     let end = await this.connectUntilEnd((outcome) => {
@@ -415,7 +415,7 @@ export class RouteRun {
     if (this.wasConnected) this.reconnects += 1;
     this.current = this.wasConnected ? "reconnecting" : "connecting";
 
-    this.retryLog.retrying(() => ({ text: describeError(error), error }));
+    this.retryLog.retrying(() => describeReconnect(error, this.wasConnected));
     await sleep(this.bridge.clock, delayMs, this.stopping.signal);
   }
 
@@ -464,7 +464,7 @@ export class RouteRun {
   }
 
   private enterStandby(reason: string): void {
-    this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
+    this.bridge.log.info(`on standby: ${reason}`);
     if (!this.stopping.signal.aborted) this.current = "standby";
 
     this.lastError = undefined;
@@ -473,7 +473,7 @@ export class RouteRun {
   }
 
   private enterRunning(policy: DeliveryPolicy): void {
-    if (this.current === "standby") this.bridge.log.info(`route ${this.name} has taken over`);
+    if (this.current === "standby") this.bridge.log.info("took over from the previous reader");
     if (!this.stopping.signal.aborted) this.current = "running";
 
     this.policy = policy;
@@ -545,7 +545,7 @@ export class RouteRun {
         observer(batch);
       } catch (error) {
         this.observers.delete(observer);
-        this.bridge.log.warn(`route ${this.name}: an observer failed and was removed: ${describeError(error)}`);
+        this.bridge.log.warn(`an observer failed and was removed: ${describeError(error)}`);
       }
     }
   }

@@ -169,7 +169,7 @@ export class DatasetReader implements CursorReader {
     }
     if (pass.remembered > LARGE_POSITION && !this.warnedAboutSize) {
       this.warnedAboutSize = true;
-      context.log.warn(`${target}: the position lists ${pass.remembered} objects; lower late_window_ms to shrink it`);
+      context.log.warn(`${target}: the checkpoint lists ${pass.remembered} objects; lower late_window_ms to shrink it`);
     }
     // Empty files need no known format.
     const unread = pass.pending.filter(hasContents);

@@ -65,7 +65,7 @@ export class Folders {
       if (own === undefined || own === value || Number(own) === Number(value)) continue;
       this.namesakes.set(name, undefined);
       log.warn(
-        `${target}: the field "${name}" differs from its folder ${segment}, whose value query engines return instead; rename the field with the transform middleware`,
+        `${target}: the field "${name}" differs from its folder ${segment}, whose value query engines return instead; rename the field with the edit step`,
       );
     }
   }

@@ -175,7 +175,7 @@ export function writeCapabilities(
   if (naming === "write_time") return rolling;
   if (naming === "auto" && !input?.tracksPositions) {
     const remedy = "give the input a group_id or cursor_id, or set name_by: source_position without rolling options";
-    const hazard = { reason: "has no stored positions for this input, so a replay writes records again", remedy };
+    const hazard = { reason: "has no stored positions for this source, so a replay writes records again", remedy };
     return { ...rolling, ...(input?.positions === "replayable" && { hazard }) };
   }
   const guaranteeSetting = tables.requiredDelivery === "effectively_once" ? "required_delivery" : undefined;

@@ -53,7 +53,7 @@ export async function openParquetFormat(
     if (reported.has(path)) return;
     reported.add(path);
     context.log.warn(
-      `${options.target}: the field ${JSON.stringify(path)} has values that are stored in the column ${RESCUE_COLUMN}, because ${reason}; convert the field with the transform middleware, or declare its type in schema and write to a new location`,
+      `${options.target}: the field ${JSON.stringify(path)} has values that are stored in the column ${RESCUE_COLUMN}, because ${reason}; convert the field with the edit step, or declare its type in schema and write to a new location`,
     );
   };
   const schema = new RowSchema(input.declared, { stored: storedFields, onRescue });

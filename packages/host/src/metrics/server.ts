@@ -22,12 +22,14 @@ interface MetricsSource {
 /**
  * Serves `/metrics` and the probes. If the default address is unavailable, it only logs a warning.
  * @returns A function that closes the server.
+ * @param isQuiet Logs the address, or that the default one is in use, only at the debug level.
  * @throws A `config` error if the `configured` address is invalid or cannot be bound.
  */
 export async function startMetricsServer(
   configured: string | undefined,
   source: MetricsSource,
   log: Logger,
+  isQuiet = false,
 ): Promise<() => Promise<void>> {
   const text = configured ?? DEFAULT_ADDRESS;
   const address = parseAddress(text);
@@ -42,12 +44,13 @@ export async function startMetricsServer(
     const { code = "", message } = error as NodeJS.ErrnoException;
     const reason = BIND_ERRORS[code] ?? `cannot be bound: ${message}`;
     if (configured !== undefined) throw hostErrors.METRICS_ADDRESS({ address: text, reason });
-    log.warn(`cannot serve metrics: ${text} ${reason}`, { hint: "--metrics-addr or --no-metrics" });
+    const hint = "choose another address with --metrics-addr";
+    log[isQuiet ? "debug" : "warn"](`cannot serve metrics: ${text} ${reason}`, { hint });
     return async () => {};
   }
   server.on("error", (error) => log.warn(`metrics server: ${error.message}`));
   const { port } = server.address() as AddressInfo;
-  log.info(`metrics at http://${formatAddress({ ...address, port })}/metrics`);
+  log[isQuiet ? "debug" : "info"](`metrics at http://${formatAddress({ ...address, port })}/metrics`);
   if (!local) log.warn("the metrics are readable from other machines without authentication");
   return () =>
     new Promise((resolve) => {

@@ -154,16 +154,16 @@ export class RouteSet {
       }
       for (const { configured, failure = "" } of entries.filter(({ route }) => !route)) {
         const reason = withInstallCommands(failure, this.context.environment, this.context.cwd);
-        this.logOf(configured.name).error(`route ${configured.name} could not be started: ${reason}`);
+        this.logOf(configured.name).error(`could not be started: ${reason}`);
       }
       for (const { route, state, error } of starts)
         if (state === "failed") {
           const hint = hintOf(error);
-          this.logOf(route).error(`route ${route} could not be started: ${describeError(error)}`, hint ? { hint } : {});
+          this.logOf(route).error(`could not be started: ${describeError(error)}`, hint ? { hint } : {});
         }
       const connecting = starts.filter(({ state }) => state === "connecting").map(({ route }) => route);
       const summary = `Started ${running} of ${routes.length} enabled routes`;
-      if (running === routes.length) this.log.info(summary);
+      if (running === routes.length) this.log[allDrain(routes, this.options.drain) ? "debug" : "info"](summary);
       else this.log.warn(summary, connecting.length > 0 ? { connecting: connecting.join(",") } : {});
     } finally {
       reported();
@@ -191,7 +191,7 @@ export class RouteSet {
       if (error === undefined) return;
       failed.push({ name: route.name, error });
       if (!before?.route || this.stopping) return;
-      this.logOf(route.name).warn(`route ${route.name} continues with its previous configuration`);
+      this.logOf(route.name).warn("continuing with the previous configuration");
       await this.start(before.configured, before.registry, before);
     };
     let started = (): void => {};
@@ -227,12 +227,12 @@ export class RouteSet {
       if (before?.route?.paused) route.pause();
       const hasRead = before?.route && before.route.status().accounting.received > 0;
       if (hasRead && !route.plan.schedule && rereads(route.plan, inputSession))
-        this.logOf(name).warn(`route ${name} may deliver messages again, because its input stores no position`);
-      if ((await route.start()) !== "connecting") this.logOf(name).info(`route ${name} started`);
-      else this.logOf(name).warn(`route ${name} is not connected yet and keeps trying`);
+        this.logOf(name).warn("messages may be delivered again, because the source has no checkpoint");
+      if ((await route.start()) !== "connecting") this.logOf(name).info("started");
+      else this.logOf(name).warn("not connected yet; retrying");
       return undefined;
     } catch (error) {
-      this.logOf(name).error(`route ${name} could not be started: ${describeError(error)}`);
+      this.logOf(name).error(`could not be started: ${describeError(error)}`);
       return withShownPaths(describeError(error), configured.expansion);
     } finally {
       reported();
@@ -271,7 +271,7 @@ export class RouteSet {
   async remove(name: string, options?: StopOptions): Promise<void> {
     await this.stop(name, options);
     this.entries.delete(name);
-    this.logOf(name).info(`route ${name} is no longer in the configuration and was stopped`);
+    this.logOf(name).info("stopped, because the route is no longer in the configuration");
   }
 
   private logOf(route: string): Logger {
@@ -295,7 +295,7 @@ export class RouteSet {
     try {
       return (await files?.haveChanged(entry.registry)) === true || hasOtherValues;
     } catch (error) {
-      this.logOf(name).warn(`route ${name} continues with the previous content of its files: ${describeError(error)}`);
+      this.logOf(name).warn(`continuing with the previous content of its files: ${describeError(error)}`);
       return false;
     }
   }
@@ -338,9 +338,9 @@ export class RouteSet {
     for (const problem of problems) {
       const { level, code } = problem;
       const isOwn = code.startsWith("MQB_LINT_") || expansion?.problems.some((other) => other.code === code);
-      if (level === "warning" && isOwn) log.warn(`route ${name}: ${renderProblem(problem)}`, { code });
+      if (level === "warning" && isOwn) log.warn(renderProblem(problem), { code });
     }
-    for (const notice of expansion?.notices ?? []) log.info(`route ${name}: ${notice}`);
+    for (const notice of expansion?.notices ?? []) log.info(notice);
   }
 
   private reportEnd(entry: SupervisedRoute, { outcome, error, drops, accounting, abandoned }: RouteResult): void {
@@ -353,7 +353,6 @@ export class RouteSet {
       .filter((drop) => !drop.tolerated)
       .map((drop) => `dropped ${drop.count} messages: ${drop.cause}`)
       .join("; ");
-    const message = `route ${entry.configured.name} ${outcome}`;
     if (outcome === "failed") entry.failure = describeError(error);
     else if (lost) entry.failure = lost;
     if (lost && entry.route?.plan.onError === "fail") this.losses.push(`route ${entry.configured.name}: ${lost}`);
@@ -365,11 +364,20 @@ export class RouteSet {
       this.abandoned.push(`route ${entry.configured.name}: abandoned ${abandoned} messages`);
     const log = this.logOf(entry.configured.name);
     // The route has already logged why it failed. If the process continues without it, add how to get it back.
-    if (outcome === "failed" && !this.allEnded && !this.stopping) log.warn(message, { ...counts, hint: FAILED_HINT });
-    else if (outcome === "failed" || !lost) log.info(message, counts);
-    else log.error(`${message}: ${lost}`, counts);
+    if (outcome === "failed" && !this.allEnded && !this.stopping) log.warn(outcome, { ...counts, hint: FAILED_HINT });
+    else if (outcome === "failed" || !lost) log.info(outcome, counts);
+    else log.error(`${outcome}: ${lost}`, counts);
     this.options.onEnd();
   }
+}
+
+/**
+ * Whether all routes end when their sources are empty, so that the process is a job and not a service.
+ * @param runsOnce Scheduled routes run only once, as with `--drain`.
+ */
+export function allDrain(routes: readonly ConfiguredRoute[], runsOnce: boolean | undefined): boolean {
+  const drains = ({ plan }: ConfiguredRoute) => plan?.options.exitOnEmpty && (runsOnce || !plan.schedule);
+  return routes.length > 0 && routes.every(drains);
 }
 
 /** Identifies the input of a route, regardless of its middlewares. */

@@ -20,7 +20,7 @@ import { announceRoutes } from "../instances/announce.ts";
 import { probe, startMetricsServer } from "../metrics/server.ts";
 import { PendingCounts } from "../operations/dlq/pending.ts";
 import { versionOf, type WatchedFile, watchFiles } from "./file-watcher.ts";
-import { type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
+import { allDrain, type Changes, RouteSet, type SupervisedRoute } from "./route-set.ts";
 import { CLOSE_MS, DEFAULT_SHUTDOWN_MS } from "./shutdown.ts";
 import { MAX_TAPS_PER_ROUTE, Tap, type TapFilter } from "./tap.ts";
 
@@ -104,7 +104,7 @@ export class Supervisor {
     try {
       const address = options.metrics ?? settings.services["metrics_addr"];
       if (address !== false && (address === undefined || address !== options.servedAt?.(settings)))
-        cleanups.push(await startMetricsServer(address, this, log));
+        cleanups.push(await startMetricsServer(address, this, log, allDrain(loaded.routes, options.drain)));
       const announcement = announceRoutes(loaded.file ?? context.cwd, () => this.activeRoutes(), context, log);
       cleanups.push(() => announcement?.close());
       if (options.watch) {

@@ -67,7 +67,7 @@ export class AckWindow {
     if (this.hasReported) return;
     this.hasReported = true;
     context.log.info(
-      `the output completes its files early, because ${this.target} delivers no more while ${unacked} messages are unacknowledged; raise that limit for larger files, in the broker and in the options of the source`,
+      `the target completes its files early, because ${this.target} delivers no more while ${unacked} messages are unacknowledged; raise that limit for larger files, in the broker and in the options of the source`,
     );
   }
 }

@@ -118,7 +118,7 @@ export class Checkpointer {
         if (codeOf(error) === checkpointErrors.LEASE_LOST.code) throw error;
         this.writeError = error;
         if (await this.backOff(error)) continue;
-        context.log.warn(`failed to store the position of ${checkpoint.source}; a restart will repeat messages`, {
+        context.log.warn(`failed to store the checkpoint of ${checkpoint.source}; a restart will repeat messages`, {
           error,
         });
         this.retryLater(position);

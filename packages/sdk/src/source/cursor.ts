@@ -25,7 +25,7 @@ import { StatusReporter } from "../connector/status.ts";
 import type { Connection, ConnectorContext, RoleOptions, Source, StatusHandlers } from "../connector/types.ts";
 import { errors } from "../errors.ts";
 import { isCopyPosition } from "../position/names.ts";
-import { logStart } from "../position/start-log.ts";
+import { checkpointHolder, logStart } from "../position/start-log.ts";
 import { AckTracker, finishedPrefix, firstNack, type Span } from "./ack-tracker.ts";
 import { Checkpointer, splitPosition } from "./checkpointer.ts";
 import { CursorPartition } from "./cursor-partition.ts";
@@ -178,7 +178,7 @@ function logPosition(
   { cursor_id: id, group_id: group, cursor_column: column }: RawConfig,
   context: OpenContext,
 ): void {
-  const holder = `checkpoint "${id ?? group ?? checkpoint.source}"`;
+  const holder = checkpointHolder(String(id ?? group ?? checkpoint.source));
   if (position === undefined) {
     const beginning = column == null ? "the beginning" : "the first row";
     logStart(context, holder, undefined, reader.initialPosition === undefined ? beginning : "the configured start");
@@ -189,7 +189,7 @@ function logPosition(
   const value = splitPosition(position).value.replace(/^(?:u?int|str):/, "");
   const isOpaque = value === "" || value.startsWith("{");
   const last = column == null ? value : `${column} ${value}`;
-  logStart(context, holder, isOpaque ? "at the stored position" : `after ${last}`, "");
+  logStart(context, holder, isOpaque ? "at the checkpoint" : `after ${last}`, "");
 }
 
 /**

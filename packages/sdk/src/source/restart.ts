@@ -42,7 +42,9 @@ export async function restartIfEmpty(checkpoint: Checkpoint, context: OpenContex
   // Without a position the answer only decides about a warning, and a writer may lack the right to read.
   const isEmpty = hasPosition ? await current.isEmpty() : await current.isEmpty().catch(() => true);
   if (!hasPosition && !isEmpty) {
-    context.log.warn(`${current.target} already has rows, but no position is stored, so it may get some of them again`);
+    context.log.warn(
+      `${current.target} already has rows, but the source has no checkpoint, so it may get some of them again`,
+    );
   } else if (hasPosition && isEmpty) {
     await checkpoint.clear();
     context.log.warn(

@@ -8,8 +8,12 @@ import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
 
-const NO_KEY: ReplayHazard = { reason: "may write a repeated message twice", remedy: "set columns: auto and key" };
-const NO_POSITION_OR_KEY: ReplayHazard = { ...NO_KEY, remedy: "set exactly_once: true, or columns: auto and key" };
+const NO_KEY: ReplayHazard = {
+  reason: "has no key, so a crash can repeat rows",
+  summary: "no key, so a crash can repeat rows",
+  remedy: "set key",
+};
+const NO_POSITION_OR_KEY: ReplayHazard = { ...NO_KEY, remedy: "set key, or exactly_once: true" };
 const UNVERIFIED: ReplayHazard = {
   reason: "has an insert_query that is idempotent only if it fills a unique key of the table",
   remedy: "set required_delivery: effectively_once, which verifies that at startup",

@@ -70,7 +70,7 @@ async function openCursor(
   const offsets = hasOffsets ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
   if (info && !offsets)
     log.warn(
-      `the output cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
+      `the target cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
     );
   const isProvisional = (): boolean => horizon.isProvisional;
   const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };

@@ -7,7 +7,7 @@ import {
   stateStorage,
   storedCheckpoint,
 } from "@mqb/sdk";
-import { checkpointErrors } from "@mqb/sdk/unstable";
+import { checkpointErrors, checkpointHolder } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import {
   currentFile,
@@ -47,10 +47,10 @@ export class StoredOffset implements PositionStore {
     const stored = await this.checkpoint.read();
     const position = stored && this.parse(stored.value, stored.detail);
 
-    const { path, group_id: id, read_from_tail: startsAtEnd } = this.config;
-    const resumes = this.isFileSet ? "at the stored position" : `after byte ${offsetOf(stored?.value)} of ${path}`;
-    const first = `the ${startsAtEnd ? "end" : "beginning"} of ${path}`;
-    logStart(this.context, `checkpoint "${id}"`, position && resumes, first);
+    const { group_id: id, read_from_tail: startsAtEnd } = this.config;
+    const resumes = this.isFileSet ? "at the checkpoint" : `after byte ${offsetOf(stored?.value)}`;
+    const first = startsAtEnd ? "the end" : "the beginning";
+    logStart(this.context, checkpointHolder(String(id)), position && resumes, first);
     return position;
   }
 

@@ -22,6 +22,7 @@ import { Codecs } from "../wire/codecs.ts";
 import type { FieldOptions } from "../wire/fields.ts";
 import { TOMBSTONE } from "../wire/names.ts";
 import { AssignedPartitions, toBatch } from "./assigned.ts";
+import { logAssignment } from "./assignment-log.ts";
 import { ASSIGNED } from "./backlog.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
 import { Fetcher, type FetchHost, pollHighWatermarks } from "./fetcher.ts";
@@ -158,9 +159,12 @@ export class KafkaConsumer implements Consumer, FetchHost {
         if (!settings.startsAtGroupOffsets || offsets.length === 0) return;
         const resumes = offsets.every(({ isNew }) => isNew) ? undefined : "at the committed offsets";
         const first = settings.start === "earliest" ? "the oldest record" : "the configured start";
-        logStart(context, `consumer group "${settings.groupId}"`, resumes, first);
+        logStart(context, `group ${settings.groupId}`, resumes, first);
       },
-      onAssigned: () => this.begin(),
+      onAssigned: () => {
+        logAssignment(context, this.assigned.partitions.values());
+        this.begin();
+      },
       onRebalance: () => {
         this.paused = true;
         this.fetcher?.stop();
@@ -275,7 +279,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     const { session, log } = this.context;
     if (!found || OUTPUT_TOPICS.of(this.context).has("output") || !session.first(WARNED_ABOUT_TOMBSTONES)) return;
     log.warn(
-      `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; an output that omits metadata, such as format: raw, writes them as empty records. To delete rows with them, set key_field on the input`,
+      `the topic "${found.partition.topic}" contains tombstones. They are delivered as empty payloads with the metadata ${TOMBSTONE}; a target that omits metadata, such as format: raw, writes them as empty records. To delete rows with them, set key_field on the source`,
     );
   }
 

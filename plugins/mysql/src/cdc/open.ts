@@ -62,7 +62,7 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   const { isDone, from } = await resources.snapshotProgress();
   if (stream && isDone) {
     if (await resources.hasPosition()) return stream();
-    context.log.warn(`no position is stored for ${config.cursor_id}: the tables of ${target} are read again`);
+    context.log.warn(`there is no checkpoint for ${config.cursor_id}: the tables of ${target} are read again`);
   }
   if (tables.length === 0) {
     const reason = `${target} has no table that is visible to the user`;

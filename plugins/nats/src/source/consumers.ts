@@ -196,5 +196,5 @@ async function newConsumer(
 function logConsumerStart(context: Context, name: string, found: ConsumerInfo | undefined): void {
   const { config } = context;
   const first = (config.start_from ?? config.deliver_policy) == null ? "the oldest message" : "the configured start";
-  logStart(context, `durable consumer "${name}"`, found && `after sequence ${found.ack_floor.stream_seq}`, first);
+  logStart(context, `durable consumer ${name}`, found && `after sequence ${found.ack_floor.stream_seq}`, first);
 }

@@ -173,7 +173,7 @@ export class MemoryConsumer implements Consumer, Waiter {
     const { log } = this.settings;
     this.lost += nacked.length;
     log.warn(
-      `${nacked.length} nacked message(s) of the memory topic ${this.topic.name} are lost; \`enable_nack: true\` on the input keeps them`,
+      `${nacked.length} nacked message(s) of the memory topic ${this.topic.name} are lost; \`enable_nack: true\` on the source keeps them`,
       { lost: this.lost },
     );
     if (this.topic.replies.size === 0) return;

@@ -82,6 +82,7 @@ type MemorySettings = z.output<typeof memorySchema>;
 export const memory = defineEndpoint({
   description: "An in-memory topic that connects routes, or a local socket that connects processes",
   schema: memorySchema,
+  label: ({ topic }) => `memory://${topic}`,
   input: {
     readOnly: "a received message is never delivered again",
     capabilities: (config): Partial<InputCapabilities> => ({

@@ -51,7 +51,6 @@ interface Streak {
 }
 
 export interface AttemptsSettings {
-  readonly route: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly retryLog: RetryLog;
@@ -236,7 +235,7 @@ export class Attempts implements Retries {
 
   /** Warns of the first failing message that a stop gives back. */
   private abandoned(message: Tracked): void {
-    const { route, log, policy, stopping } = this.settings;
+    const { log, policy, stopping } = this.settings;
     const wasHeld = this.held.delete(message);
     if (!wasHeld || !stopping.aborted || this.hasWarnedOfStop) return;
     this.hasWarnedOfStop = true;
@@ -245,7 +244,7 @@ export class Attempts implements Retries {
     let consequence = "so it will be delivered again";
     if (losesAtStop) consequence = "and the source may not deliver it again";
     else if (acksCumulatively) consequence = "so it and the messages after it will be delivered again";
-    log.warn(`route ${route} stops while ${message.record} is failing, ${consequence}`, { error: message.error });
+    log.warn(`stopping while ${message.record} is failing, ${consequence}`, { error: message.error });
   }
 }
 
@@ -257,11 +256,12 @@ export interface RetryWarning {
   readonly error: unknown;
   /** Used if the error has no hint. */
   readonly hint?: string | undefined;
+  /** The text says all that is useful, so the entry has neither the error nor a hint. */
+  readonly isComplete?: boolean;
 }
 
 /** Logs that a route is retrying: once, then each minute or when the cause changes, and finally that it has recovered. */
 export class RetryLog {
-  private readonly route: string;
   private readonly clock: Clock;
   private readonly log: Logger;
   /** The monotonic time of the first failure since the route last worked. */
@@ -270,8 +270,7 @@ export class RetryLog {
   private cause: string | undefined;
   private warnedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(route: string, { clock, log }: { readonly clock: Clock; readonly log: Logger }) {
-    this.route = route;
+  constructor({ clock, log }: { readonly clock: Clock; readonly log: Logger }) {
     this.clock = clock;
     this.log = log;
   }
@@ -289,21 +288,22 @@ export class RetryLog {
     this.failingSince ??= now;
     if (now - this.warnedAt < minIntervalMs) return;
 
-    const { text, error, hint: fallback } = describe();
+    const { text, error, hint: fallback, isComplete } = describe();
     const cause = describeError(rootCause(error));
     if (cause === this.cause && now - this.warnedAt < REPEAT_MS) return;
 
     this.cause = cause;
     this.warnedAt = now;
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint ?? fallback;
-    this.log.warn(`route ${this.route}: ${text}; retrying`, { code: codeOf(error), ...(hint && { hint }), error });
+    const details = isComplete ? {} : { ...(hint && { hint }), error };
+    this.log.warn(`${text}; retrying`, { code: codeOf(error), ...details });
   }
 
   /** Logs nothing unless the failure has had a warning. */
   recovered(): void {
     if (this.failingSince !== undefined && this.cause !== undefined) {
       const seconds = Math.ceil((this.clock.monotonic() - this.failingSince) / 1000);
-      this.log.info(`route ${this.route} recovered after ${seconds} s`);
+      this.log.info(`recovered after ${seconds} s`);
     }
     this.failingSince = undefined;
     this.cause = undefined;

@@ -169,7 +169,7 @@ export class Reader {
 
     this.hasLoggedMemoryLimit = true;
     log.info(
-      `route ${plan.name}: the output completes its files early, because the input keeps unacknowledged messages in memory; raise max_in_flight_bytes for larger files`,
+      "the target completes its files early, because the source keeps unacknowledged messages in memory; raise max_in_flight_bytes for larger files",
     );
   }
 }

@@ -112,7 +112,7 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, wa
     } catch (error) {
       if (abandon.signal.aborted) {
         unresponsive = coreErrors.INPUT_UNRESPONSIVE({ input: type, ms: RECEIVE_GRACE_MS });
-        log.warn(`route ${scope.route}: ${unresponsive.message}`);
+        log.warn(unresponsive.message);
       } else if (signal.aborted || !interrupt.signal.aborted || (error as Error | undefined)?.name !== "AbortError") {
         throw error;
       }

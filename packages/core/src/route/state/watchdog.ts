@@ -42,7 +42,7 @@ export class Watchdog {
     const cancel = timers.start(OVERDUE_MS, () => {
       isOverdue = true;
       this.overdueBatches += 1;
-      if (this.overdueBatches === 1) log.warn(`route ${plan.name}: ${this.overdue?.problem}`);
+      if (this.overdueBatches === 1) log.warn(`${this.overdue?.problem}`);
     });
 
     return () => {

@@ -182,7 +182,7 @@ export class BacklogPoller {
       if (this.latest) this.onMeasured(this.latest);
       this.cancelIdle = clock.timer(IDLE_MS, () => void this.release());
     } catch (error) {
-      log.debug(`route ${plan.name}: cannot measure the backlog: ${describeError(error)}`, { route: plan.name });
+      log.debug(`cannot measure the backlog: ${describeError(error)}`);
       await this.release();
     } finally {
       deadline.release();

@@ -139,11 +139,11 @@ export class LoadJob {
 
   /** Logs that the load has created its table. */
   logCreation(): void {
-    const { context, target } = this.setup;
-    const columns = this.definition.columns.map(({ name }) => `${this.ddl.dialect.quote(name)} ${this.typeOf(name)}`);
+    const { context, table } = this.setup;
+    const columns = this.definition.columns.map(({ name }) => `${name} ${this.typeOf(name)}`);
     const { primaryKey } = this.definition;
-    if (primaryKey.length > 0) columns.push(`PRIMARY KEY (${this.list(primaryKey)})`);
-    creationLog(context.log).info(`created the table ${target} (${columns.join(", ")})`);
+    if (primaryKey.length > 0) columns.push(`PRIMARY KEY (${primaryKey.join(", ")})`);
+    creationLog(context.log).info(`created the table ${table.written} (${columns.join(", ")})`);
   }
 
   /** The type of a column of `LoadOptions.definition`. */

@@ -71,7 +71,7 @@ export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher
         : cause);
   context.acks.load.onCommit(async (signal) => {
     if (failure) throw failure;
-    if (isEmpty) context.log.warn(`the input has no rows, so all rows of ${target} are removed`);
+    if (isEmpty) context.log.warn(`the source has no rows, so all rows of ${target} are removed`);
     await load.commit(signal);
     await setup.finish();
   });

@@ -225,7 +225,7 @@ export class PositionStore {
     if (this.hasChangeSource) this.context.log.info(skipping);
     else
       this.context.log.warn(
-        `${skipping}. This is expected after a crash; to write them again, stop the route, rewind its input and run: ${this.table.deleteStatement}`,
+        `${skipping}. This is expected after a crash; to write them again, stop the route, rewind its source and run: ${this.table.deleteStatement}`,
       );
   }
 

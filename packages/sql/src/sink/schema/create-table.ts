@@ -86,7 +86,7 @@ export class TableCreator {
 
     // A copy of several tables reports this once.
     const omitted = this.fields.source?.primaryKey.length && !this.fields.hasChanges ? NOT_COPIED : "";
-    creationLog(context.log).info(`created the table ${target} ${await ddl.create(definition)}${omitted}`);
+    creationLog(context.log).info(`created the table ${table.written} ${await ddl.create(definition)}${omitted}`);
     for (const column of fieldColumns) this.fields.remember(column);
     this.state.writes = "columns";
     this.state.isCreated = true;

@@ -38,14 +38,18 @@ export class TableDdl {
   async create({ columns, primaryKey, isMarked }: TableDefinition): Promise<string> {
     const { quote, tableOptions = "" } = this.dialect;
     this.checkNames();
-    const parts = columns.map((column) => this.definition(column, primaryKey));
-    if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(quote).join(", ")})`);
+    const list = (format: (name: string) => string): string => {
+      const parts = columns.map((column) => this.definition(column, primaryKey, format));
+      if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${primaryKey.map(format).join(", ")})`);
+      return parts.join(", ");
+    };
+
     const { element = "", option = "" } = isMarked ? this.dialect.ownerMark : {};
     await this.database.execute(
-      `CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} (${parts.join(", ")}${element})${tableOptions}${option}`,
+      `CREATE TABLE IF NOT EXISTS ${qualifiedName(this.name, quote)} (${list(quote)}${element})${tableOptions}${option}`,
       [],
     );
-    return `(${parts.join(", ")})`;
+    return `(${list((name) => name)})`;
   }
 
   /**
@@ -85,10 +89,10 @@ export class TableDdl {
     return this.dialect.columnType(type, nativeType, key.includes(name) ? key.length : 0);
   }
 
-  private definition(column: ColumnDescription, key: readonly string[]): string {
+  private definition(column: ColumnDescription, key: readonly string[], format = this.dialect.quote): string {
     const name = column.name || UNNAMED_COLUMN;
     const isRequired = !column.nullable || key.includes(column.name);
-    return `${this.dialect.quote(name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
+    return `${format(name)} ${this.typeOf(column, key)}${isRequired ? " NOT NULL" : ""}`;
   }
 
   private checkName(name: string): void {

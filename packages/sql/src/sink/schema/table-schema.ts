@@ -154,7 +154,7 @@ export class TableSchema {
     const trigger = (await database.traits(table))?.trigger;
     if (trigger === undefined) return;
     context.log.warn(
-      `${trigger} of ${target} fires for each change, and may store other values than the source has; a mirror (tables=… on a CDC input) writes without firing it`,
+      `${trigger} of ${target} fires for each change, and may store other values than the source has; a mirror (tables=… on a CDC source) writes without firing it`,
     );
   }
 

@@ -38,7 +38,7 @@ export async function createMainSlot(resources: Resources, exports: boolean): Pr
   // Without a snapshot, the changes from now on exist only in the slot.
   if (!exports && resources.consume !== "mirror") firstStart.keep();
 
-  logStart(context, `replication slot "${slot}"`, undefined, exports ? "the existing rows" : "the next change");
+  logStart(context, `replication slot ${slot}`, undefined, exports ? "the existing rows" : "the next change");
   logCreation(resources, created.lsn, !server.endsWith("/1"));
   // Lets a later start detect the loss of the slot, even if no change is ever acknowledged.
   if (!config.temporary_slot) await checkpoint?.writePosition(formatLsn(created.lsn), server);

@@ -118,7 +118,7 @@ async function positionOf(
   ];
   let position = 0n;
   for (const lsn of candidates) if (lsn !== undefined && lsn > position) position = lsn;
-  logStart(context, `replication slot "${name}"`, `after ${formatLsn(position)}`, "");
+  logStart(context, `replication slot ${name}`, `after ${formatLsn(position)}`, "");
   const end = await currentPosition(admin);
   if (position > end) {
     const reason = `its position ${formatLsn(position)} belongs to another server: the log of ${target} ends at ${formatLsn(end)}`;

@@ -27,7 +27,7 @@ export async function openCheckpoint(
   if (store == null) return undefined;
   const id = config.cursor_id ?? slotOf(config);
   const location = databaseLocation(config.url, dialect, context.baseDir);
-  const holder = `replication slot "${slotOf(config)}"`;
+  const holder = `replication slot ${slotOf(config)}`;
   const phaseKey = consumeOf(config) === "capture_all" ? `sequence:${id}` : undefined;
   return ChangeCheckpoint.open(
     { store, holder, location, id, phaseKey, key: `postgres_cdc:${id}`, source: sourceOf(config) },
