@@ -66,6 +66,6 @@ describe("logs", () => {
     const { stderr } = await run("opens badly", { RUST_LOG: "off,crashing=debug" });
     const lines = stderr.split("\n").filter((line) => /^\d{4}-/.test(line));
     expect(lines.length).toBeGreaterThan(0);
-    for (const line of lines) expect(line).toMatch(/DEBUG of the endpoint route=r$/);
+    for (const line of lines) expect(line).toMatch(/DEBUG r: of the endpoint$/);
   });
 });

@@ -34,7 +34,7 @@ describe("mqb explain", () => {
     ]);
     expect(route.guarantee).toEqual({
       level: "at_least_once",
-      reason: 'the output "file" may write a repeated message twice',
+      reason: "the file target may write a repeated message twice",
       required: null,
     });
     expect(readdirSync(folder.path)).toEqual(["config.yml"]);
@@ -79,5 +79,5 @@ describe("mqb explain", () => {
 it("names the middleware that weakens the guarantee", async () => {
   const join = "middlewares: [{ weak_join: { group_by: k, expected_count: 2, timeout_ms: 10, ack: on_receive } }]";
   folder.write("config.yml", ROUTE.replace("in.jsonl }", `in.jsonl }, ${join}`));
-  expect((await folder.mqb(["explain"])).stdout).toContain('at_most_once: the middleware "weak_join"');
+  expect((await folder.mqb(["explain"])).stdout).toContain('at_most_once: the step "weak_join"');
 });

@@ -22,9 +22,9 @@ describe("log lines", () => {
   it("are one line each, with time, level, message and fields", () => {
     expect(
       logged({}, (log) =>
-        log.warn("route r: gone", { code: "X", why: "no such host", n: 3, error: new Error("boom") }),
+        log.warn("gone", { route: "r", code: "X", hint: "wait", why: "no such host", n: 3, error: new Error("boom") }),
       ),
-    ).toBe('1970-01-01T00:00:00.000Z WARN  route r: gone code=X why="no such host" n=3 error="boom"\n');
+    ).toBe('1970-01-01T00:00:00.000Z WARN  r: gone why="no such host" n=3 error="boom"\n  hint: wait\n');
   });
 
   it("can be brief, with a recurring line once per minute", () => {

@@ -110,11 +110,11 @@ describe("a run", () => {
     const messages = stdout
       .trimEnd()
       .split("\n")
-      .map((line) => JSON.parse(line).message as string);
-    // The start is logged first, even if a route has already ended.
-    const [first, ...ends] = messages.filter((message) => /^Started|completed$/.test(message));
-    expect(first).toBe("Started 2 of 2 enabled routes");
-    expect(ends.sort()).toEqual(["route a completed", "route b completed"]);
+      .map((line) => JSON.parse(line) as { message: string; route?: string })
+      .map(({ route, message }) => `${route}: ${message}`);
+    // A job logs neither its start nor the address of its metrics.
+    const events = messages.filter((message) => /Started|metrics|completed$/.test(message));
+    expect(events.sort()).toEqual(["a: completed", "b: completed"]);
   });
 
   it("names the route in a field of each of its log lines", async () => {
@@ -124,9 +124,8 @@ describe("a run", () => {
       .trimEnd()
       .split("\n")
       .map((line) => JSON.parse(line) as { message: string; route?: string });
-    const others = entries.filter(({ route }) => route !== "a").map(({ message }) => message);
-    expect(others).toEqual(["Started 1 of 1 enabled routes"]);
-    expect(entries.length).toBeGreaterThan(3);
+    expect(entries.filter(({ route }) => route !== "a")).toEqual([]);
+    expect(entries.length).toBeGreaterThan(2);
   });
 
   it("drains every route with --drain", async () => {
@@ -140,7 +139,7 @@ describe("a run", () => {
     const { code, stderr } = await mqb([]);
     expect([code, read("good.txt")]).toEqual([1, "a\nb\n"]);
     expect(stderr).toMatch(
-      /ERROR route bad could not be started: config\.yml:\d+:\d+ bad\.input\.kafka: .*install @mqb\/kafka/,
+      /ERROR bad: could not be started: config\.yml:\d+:\d+ bad\.input\.kafka: .*install @mqb\/kafka/,
     );
     expect(stderr).toMatch(/WARN {2}Started 1 of 2 enabled routes/);
     expect(stderr).toMatch(/error\[MQB_HOST_ROUTES_FAILED\]: not every route succeeded\n {2}route bad: /);

@@ -98,13 +98,13 @@ it("a reloaded route keeps trying an unreachable sink, and can be replaced again
   await running(async (run, health) => {
     folder.write("config.yml", configuration(route("late: {}", FAST)));
     run.child.kill("SIGHUP");
-    await run.stderr(/route orders is not connected yet and keeps trying/);
+    await run.stderr(/orders: not connected yet; retrying/);
     await run.stderr(/configuration reloaded added=0 changed=1/);
     expect(await health()).toMatch(/^orders: connecting(?: [A-Z_]+)?\n$/);
     await wellGoesOn("one");
     folder.write("config.yml", configuration(route("file: { path: b.txt, format: raw }")));
     run.child.kill("SIGHUP");
-    await run.stderr(/route orders started/);
+    await run.stderr(/orders: started/);
     await wellGoesOn("two");
     await fileContains(join(folder.path, "b.txt"), "two");
     expect(await health()).toBe("OK\n");

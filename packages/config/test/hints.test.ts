@@ -66,7 +66,7 @@ describe("a reference to an undefined publisher", () => {
 describe("required_delivery", () => {
   it("names the required setting only if there is one", () => {
     expect(linesOf(route("required_delivery: at_least_once"))).toEqual([
-      expect.stringMatching(/; set enable_nack: true on the input, or remove required_delivery$/),
+      expect.stringMatching(/; set enable_nack: true on the source, or remove required_delivery$/),
     ]);
     const followed = "r: {input: {memory: {topic: in, subscribe_mode: true}}, required_delivery: at_least_once}";
     expect(linesOf(followed)).toEqual([expect.stringMatching(/; ask for at_most_once, or remove required_delivery$/)]);

@@ -58,7 +58,7 @@ it("watches and protects a file that a URI names", async () => {
 
 it("logs the notices of the expansion", async () => {
   const { lines } = await start({ from: "in.jsonl|filter?a>1|rules", to: "out.jsonl" });
-  expect(lines).toContainEqual(expect.stringMatching(/^route r: steps run in the written order/));
+  expect(lines).toContainEqual(expect.stringMatching(/^steps run in the written order/));
 });
 
 it("warns at startup about a source that misses messages during a restart", async () => {

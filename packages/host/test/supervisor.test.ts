@@ -18,7 +18,8 @@ async function start(configuration: string, options: Partial<RunOptions> = {}) {
   writeFileSync(path("in.txt"), "");
   configure(configuration);
   const log = recordingLogger();
-  const lines = (): string[] => log.entries.map(({ message }) => message);
+  const lines = (): string[] =>
+    log.entries.map(({ message, fields }) => (fields?.["route"] ? `${fields["route"]}: ${message}` : message));
   const host = createHost({ installation, cwd: folder.path, environment: {}, createLogger: () => log });
   const controller = new AbortController();
   const done = host.supervisor.run({ signal: controller.signal, metrics: false, ...options });
@@ -48,7 +49,7 @@ it("logs why a route has failed at startup while another one runs", async () => 
   const broken = "  broken:\n    input: { static: x }\n    output: { file: { path: . } }\n";
   const { lines, done } = await start(routes(route("runs"), broken));
   done.catch(() => {});
-  expect(lines()).toContainEqual(expect.stringMatching(/^route broken could not be started: .*directory/));
+  expect(lines()).toContainEqual(expect.stringMatching(/^broken: could not be started: .*directory/));
 });
 
 describe("a reload", () => {
@@ -67,8 +68,8 @@ describe("a reload", () => {
     send("one");
     for (const name of ["same.txt", "new.txt", "comes.txt"]) await arrives(name, "one\n");
     expect([read("old.txt"), read("goes.txt")]).toEqual(["", ""]);
-    const events = lines().filter((line) => /^route (goes stopped|comes started|same stopped)$/.test(line));
-    expect(events).toEqual(["route goes stopped", "route comes started"]);
+    const events = lines().filter((line) => /^(goes: stopped|comes: started|same: stopped)$/.test(line));
+    expect(events).toEqual(["goes: stopped", "comes: started"]);
   });
 
   it.each([
@@ -104,7 +105,7 @@ describe("a reload", () => {
 
   it("keeps the position in a file unless the input changes, and then warns", async () => {
     const { configure, reload, send, arrives, lines } = await start(follow());
-    const warnings = () => lines().filter((line) => line.includes("may deliver messages again"));
+    const warnings = () => lines().filter((line) => line.includes("may be delivered again"));
     send("one");
     await arrives("r.txt", "one\n");
     configure(follow("", "    batch_size: 7\n"));
@@ -125,7 +126,7 @@ describe("a reload", () => {
     writeFileSync(path("secret"), "first");
     configure(routes(signed("runs"), signed("drains", "    exit_on_empty: true\n"), signed("stops")));
     expect(await reload()).toMatchObject({ failed: [] });
-    await expect.poll(lines).toContain("route drains completed");
+    await expect.poll(lines).toContain("drains: completed");
     await host.execute(operations.routeStop, { name: "stops" });
     writeFileSync(path("secret"), "second");
     expect(await reload()).toMatchObject({ changed: ["runs"], unchanged: ["drains", "stops"] });
@@ -194,12 +195,12 @@ describe("a run", () => {
   it("ends when all routes have drained, and logs their start before their end", async () => {
     const { done, lines } = await start(routes(route("a", "a", DRAIN)));
     await done;
-    expect(lines().slice(-2)).toEqual(["Started 1 of 1 enabled routes", "route a completed"]);
+    expect(lines().slice(-2)).toEqual(["Started 1 of 1 enabled routes", "a: completed"]);
   });
 
   it("continues after one of its routes has drained", async () => {
     const { lines, send, arrives } = await start(routes(route("a", "a", DRAIN), route("b")));
-    await expect.poll(lines).toContain("route a completed");
+    await expect.poll(lines).toContain("a: completed");
     send("one");
     await arrives("b.txt", "one\n");
   });
@@ -216,7 +217,7 @@ describe("a run", () => {
       run.send('{"n":1}');
       await run.arrives("b.txt", '{"n":1}\n');
       run.send("two");
-      await expect.poll(run.lines).toContain("route b failed");
+      await expect.poll(run.lines).toContain("b: failed");
       return run;
     }
 
@@ -233,7 +234,7 @@ describe("a run", () => {
         body: expect.stringMatching(/^b: failed/),
       });
       expect(host.supervisor.probe("/ready").status).toBe(200);
-      expect(log.entries.find(({ message }) => message === "route b failed")).toMatchObject({
+      expect(log.entries.find(({ message }) => message === "failed")).toMatchObject({
         level: "warn",
         fields: { hint: expect.stringContaining("start the route") },
       });
@@ -242,7 +243,7 @@ describe("a run", () => {
     it("continues at the failed message when someone starts it", async () => {
       const { host, lines, read } = await startAndFail();
       await host.execute(operations.routeStart, { name: "b" });
-      await expect.poll(() => lines().filter((line) => line === "route b failed")).toHaveLength(2);
+      await expect.poll(() => lines().filter((line) => line === "b: failed")).toHaveLength(2);
       expect(read("b.txt")).toBe('{"n":1}\n');
     });
 

@@ -137,7 +137,7 @@ it("reloads and a certificate renewal under load refuse no request and lose none
   }
   expect(await child.kill("SIGTERM")).toMatchObject({ code: 0 });
   expect(failures).toEqual([]);
-  expect(child.stderr.match(/route hooks started/g)).toHaveLength(RELOADS);
+  expect(child.stderr.match(/hooks: started/g)).toHaveLength(RELOADS);
   expect(readFileSync(path("out.txt"), "utf8").trimEnd().split("\n").sort()).toEqual(acknowledged.sort());
   console.info(
     `${RELOADS} reloads and a renewal: ${sent} requests, ${acknowledged.length} acknowledged and written once`,
@@ -155,7 +155,7 @@ it("a reload opens the listener again if its settings change", async () => {
 it("a route keeps its encryption key while the key file is incomplete", async () => {
   const { child, port, path, configure, reload } = await serve();
   const key = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
-  const starts = () => child.stderr.match(/route hooks started/g)?.length;
+  const starts = () => child.stderr.match(/hooks: started/g)?.length;
   writeFileSync(path("key"), key(1));
   configure({ output: { file: { path: "sealed.jsonl" }, middlewares: [{ encryption: { key: "${file:key}" } }] } });
   await reload();
@@ -184,7 +184,7 @@ it("a shared listener responds with 503 for a stopped route during the shutdown"
   const sent = request({ ...TRUST, host: "127.0.0.1", port, path: "/slow", method: "POST", agent: false }).end("x");
   const [, held] = await once(sink, "request");
   const exited = child.kill("SIGTERM");
-  await child.line(/route hooks stopped/);
+  await child.line(/hooks: stopped/);
   const { status } = await post(port, "body", false);
   held.end();
   expect((await once(sent, "response"))[0].resume().statusCode).toBe(200);

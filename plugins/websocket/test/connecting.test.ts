@@ -201,7 +201,7 @@ describe("an output that is connected", () => {
     server.socket.ping();
     await within(once(server.socket, "pong"), "a pong");
     expect(publisher.status!().details).toMatchObject({ ignored: 2 });
-    expect(JSON.stringify(context.log).split("a websocket output ignores")).toHaveLength(2);
+    expect(JSON.stringify(context.log).split("a WebSocket target ignores")).toHaveLength(2);
     await publisher.close();
   });
 

@@ -59,7 +59,7 @@ describe("a received message", () => {
     const { batch, commit } = await consumer.receive(1, never());
     expect(batch.metadata(0).get("correlation_id")).toBe(batch.id(0));
     await commit();
-    expect(JSON.stringify(context.log)).toContain("the output gives none");
+    expect(JSON.stringify(context.log)).toContain("the target gives none");
     await consumer.close();
   });
 });

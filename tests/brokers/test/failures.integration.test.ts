@@ -335,7 +335,7 @@ describe.concurrent("a route whose target fails", () => {
     const orders = { from: await lab.kafkaTopic(range(50)), to: api.url };
     const other = { from: await lab.file([]), to: otherApi.url };
     const run = lab.run({ orders, other });
-    await run.waitFor(/"route orders failed"/);
+    await run.waitFor(/"message":"failed"/);
     await appendFile(other.from, toLines([1]));
     await expect.poll(otherApi.delivered).toEqual([1]);
 
@@ -370,7 +370,7 @@ describe.concurrent("a route whose target fails", () => {
     await run.waitFor(/recovered after/);
 
     const { warnings, infos } = await run.stop();
-    expect(infos.filter((text) => /^route orders recovered after [\d.]+ s/.test(text))).toHaveLength(1);
-    expect(warnings).toEqual([expect.stringMatching(/^route orders: .*; retrying$/s)]);
+    expect(infos.filter((text) => /^recovered after [\d.]+ s/.test(text))).toHaveLength(1);
+    expect(warnings).toEqual([expect.stringMatching(/; retrying$/)]);
   });
 });

@@ -1,4 +1,5 @@
 /** What `mqb run` logs for two ordinary routes. */
+import { setTimeout as delay } from "node:timers/promises";
 import { FaultProxy } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { kafkaTopic, URLS } from "./clients.ts";
@@ -49,7 +50,9 @@ it("logs an outage once, its end, and each change of the partitions", async () =
   await proxy.refuse();
   proxy.disconnect();
   await topic.publish(['{"id":2}']);
-  await first.line(/ECONNREFUSED/);
+  await first.line(/is unavailable/);
+  // Several attempts to reconnect fail meanwhile.
+  await delay(1500);
   await proxy.accept();
   await first.line(/recovered after/);
 
@@ -64,8 +67,8 @@ it("logs an outage once, its end, and each change of the partitions", async () =
     `NAME: ${URLS.KAFKA}/NAME → ${database} paid, effectively_once (key id)`,
     "NAME: starting at the oldest record (group mqb-route-NAME)",
     "NAME: reading partitions 0-2 of NAME",
-    "NAME: created the table paid (id BIGINT NOT NULL, PRIMARY KEY (id))",
-    `WARN  NAME: ${database} is unavailable (ECONNREFUSED); retrying`,
+    "NAME: created the table paid (id bigint NOT NULL, PRIMARY KEY (id))",
+    expect.stringMatching(/^WARN {2}NAME: postgres:\S+ is unavailable.*; retrying$/),
     expect.stringMatching(/^NAME: recovered after \d+ s$/),
     expect.stringMatching(/^NAME: reading partitions? [\d, -]+ of NAME$/),
     "NAME: reading partitions 0-2 of NAME",

@@ -113,8 +113,8 @@ it("continues each source after a restart with another target", { timeout: 600_0
   const secondLog = await expectOnly(2, await start(2));
 
   for (const source of all.filter((source) => !QUEUES.includes(source))) {
-    expect(firstLog).toMatch(new RegExp(`no stored position.*"mqb.route.${name}_${source}"`));
-    expect(secondLog).toMatch(new RegExp(`resuming.*"mqb.route.${name}_${source}"`));
+    expect(firstLog).toMatch(new RegExp(`${name}_${source}: starting at`));
+    expect(secondLog).toMatch(new RegExp(`${name}_${source}: resuming`));
   }
   const linesAboutCopies = (firstLog + secondLog).split("\n").filter((line) => /this copy| --[a-z]/.test(line));
   expect(linesAboutCopies).toEqual([]);
@@ -125,9 +125,7 @@ it("stops a copy that is stored under another host name, and shows both ways for
   const table = `${pg.url}?table=moved&cursor_column=id`;
   const { run, succeed } = await createShell({ OLD: table, NEW: table.replace("127.0.0.1", "127.1") });
 
-  expect((await succeed('mqb copy "$OLD" - --resume')).stderr).toContain(
-    "no stored position; starting at the first row",
-  );
+  expect((await succeed('mqb copy "$OLD" - --resume')).stderr).toContain("starting at the first row");
   const stopped = await run('mqb copy "$NEW" - --resume');
   expect(stopped).toMatchObject({ stdout: "", stderr: expect.stringContaining("another host name") });
 

@@ -1,6 +1,6 @@
 import { Backoff, backoffDelay } from "../contract/backoff.ts";
 import { coreErrors } from "../errors/errors.ts";
-import { codeOf, describeError, rootCause } from "../errors/mqb-error.ts";
+import { codeOf, describeError, isMqbError, rootCause } from "../errors/mqb-error.ts";
 import type { RetryWarning } from "./failure/attempts.ts";
 
 const MAX_DELAY_MS = 10_000;
@@ -25,11 +25,14 @@ const NETWORK_CODES: ReadonlySet<unknown> = new Set([
  */
 export function describeReconnect(error: unknown, wasConnected: boolean): RetryWarning {
   const text = describeError(error);
-  const cause = rootCause(error);
-  const code = (cause as NodeJS.ErrnoException | undefined)?.code;
-  if (!wasConnected || !NETWORK_CODES.has(code)) return { text, error };
+  // One outage has several inner causes, such as a reset and then refused connections.
+  const cause = isMqbError(error) ? error.message : undefined;
 
-  return { text: text.replace(`: ${describeError(cause)}`, ` (${code})`), error, isComplete: true };
+  const inner = rootCause(error);
+  const code = (inner as NodeJS.ErrnoException | undefined)?.code;
+  if (!wasConnected || !NETWORK_CODES.has(code)) return { text, error, cause };
+
+  return { text: text.replace(`: ${describeError(inner)}`, ` (${code})`), error, cause, isComplete: true };
 }
 
 /** The reopen timeout if `startup_timeout_ms` is 0. */

@@ -52,7 +52,7 @@ describe("creating a route", () => {
     };
     const registry = createRegistry([plugin({ endpoints: { source: source(() => new FakeConsumer()), sink: warns } })]);
     createBridge({ registry, log }).route("r", ends);
-    expect(log.lines).toEqual([{ level: "warn", message: "route r: slow", fields: { code: "MQB_W", route: "r" } }]);
+    expect(log.lines).toEqual([{ level: "warn", message: "slow", fields: { code: "MQB_W", route: "r" } }]);
   });
 
   it("rejects a name that is taken, until that route has ended", async () => {

@@ -14,20 +14,20 @@ function routeBetween(input: Partial<InputCapabilities>, output: Partial<OutputC
 const route = { input: { in: {} }, output: { out: {} } };
 
 describe("the guarantee of a route", () => {
-  const recognizes = (key: string) => `the output "out" recognizes a replayed message by ${key}`;
+  const recognizes = (key: string) => `the out target recognizes a repeated message by the key ${key}`;
   const differs = (part: string) =>
-    `the input "in" may produce a different ${part} on a replay, and the output "out" depends on it`;
+    `the in source may produce a different ${part} on a replay, and the out target depends on it`;
   const by = (...key: MessagePart[]) => ({ idempotent: { key } });
 
   it.each<[string, Partial<InputCapabilities>, Partial<OutputCapabilities>, string]>([
-    ["at_most_once", { redelivery: "none" }, by("payload"), 'the input "in" cannot redeliver a message after a crash'],
-    ["at_most_once", {}, { confirms: false, ...by("payload") }, 'the output "out" does not confirm writes'],
-    ["at_least_once", { stableIds: true }, {}, 'the output "out" may write a repeated message twice'],
+    ["at_most_once", { redelivery: "none" }, by("payload"), "the in source cannot redeliver a message after a crash"],
+    ["at_most_once", {}, { confirms: false, ...by("payload") }, "the out target does not confirm writes"],
+    ["at_least_once", { stableIds: true }, {}, "the out target may write a repeated message twice"],
     [
       "at_least_once",
       { stableIds: true },
       { idempotent: true as never },
-      'the output "out" may write a repeated message twice',
+      "the out target may write a repeated message twice",
     ],
     ["at_least_once", {}, by("id"), differs("message id")],
     ["at_least_once", { positions: "replayable" }, by("id"), differs("message id")],
@@ -35,9 +35,9 @@ describe("the guarantee of a route", () => {
     ["at_least_once", { volatile: ["payload"] }, by("payload:id"), differs("payload")],
     ["at_least_once", {}, { idempotent: { key: ["payload:id"], values: ["id"] } }, differs("message id")],
     ["at_least_once", {}, by("metadata:mqb.src.attempt"), differs('metadata "mqb.src.attempt"')],
-    ["effectively_once", {}, by("payload:id"), recognizes("payload:id")],
-    ["effectively_once", { stableIds: true }, by("id"), recognizes("id")],
-    ["effectively_once", { positions: "replayable" }, by("position"), recognizes("position")],
+    ["effectively_once", {}, by("payload:id"), recognizes("id")],
+    ["effectively_once", { stableIds: true }, by("id"), recognizes("message id")],
+    ["effectively_once", { positions: "replayable" }, by("position"), recognizes("source position")],
   ])("is %s for %j to %j", (level, input, output, reason) => {
     expect(check(route, routeBetween(input, output)).plan?.guarantee).toMatchObject({ level, reason });
   });

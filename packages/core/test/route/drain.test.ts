@@ -305,9 +305,7 @@ describe("a drain of a source that ignores its signal", () => {
     await h.clock.advance(1);
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1, inFlight: 0 } });
     expect(h.consumer.closed).toBe(1);
-    expect(h.log.at("warn")).toEqual([
-      'route r: the input "source" did not respond within 1000 ms after its read was aborted',
-    ]);
+    expect(h.log.at("warn")).toEqual(['the input "source" did not respond within 1000 ms after its read was aborted']);
     expect(h.clock.pending).toBe(0);
   });
 
@@ -366,7 +364,7 @@ describe("a drain whose first connection fails", () => {
 
       await expect(h.clock.run(h.route.start())).rejects.toBe(refused);
       expect([h.route.state, h.clock.time]).toEqual(["failed", 3000]);
-      expect(h.log.at("warn")).toEqual(["route r: MQB_CONNECT_FAILED; retrying"]);
+      expect(h.log.at("warn")).toEqual(["MQB_CONNECT_FAILED; retrying"]);
     },
   );
 

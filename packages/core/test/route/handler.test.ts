@@ -91,7 +91,7 @@ describe("a handler", () => {
     expect(consumer.nacked).toEqual(["bad"]);
     const [line] = log.lines.filter(({ level }) => level === "warn");
     expect(line!.message).toMatch(
-      /^route r: message [0-9a-f-]{36} failed in the handler: the handler of route "r" failed for message/,
+      /^message [0-9a-f-]{36} failed in the handler: the handler of route "r" failed for message/,
     );
     const { cause } = line!.fields!["error"] as Error;
     expect((cause as Error).message).toMatch(/^(boom|thrown value: (boom|null|undefined|7))$/);

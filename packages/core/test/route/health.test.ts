@@ -66,7 +66,7 @@ describe("route health", () => {
     expect(h.route.status().healthy).toBe(true);
     await h.clock.advance(1);
     expect(h.route.status()).toMatchObject({ healthy: false, error: "send pending for more than 60 s" });
-    expect(h.log.at("warn")).toEqual(["route r: send pending for more than 60 s"]);
+    expect(h.log.at("warn")).toEqual(["send pending for more than 60 s"]);
     gate.resolve();
     await h.clock.advance(1);
     expect(h.route.status().healthy).toBe(true);

@@ -183,7 +183,7 @@ describe("the log of a failing route", () => {
     let cause: string | undefined = "HTTP 500";
     const { clock, log } = await start(1, () => (cause ? Promise.reject(new Error(cause)) : undefined));
     await clock.advance(59_000);
-    expect(log.at("warn")).toEqual(["route r: offset 0 failed in the output: HTTP 500; retrying"]);
+    expect(log.at("warn")).toEqual(["offset 0 failed in the output: HTTP 500; retrying"]);
 
     await clock.advance(11_000);
     expect(log.at("warn").slice(1)).toEqual([expect.stringMatching(/failed \d+ times in the output: HTTP 500/)]);
@@ -195,7 +195,7 @@ describe("the log of a failing route", () => {
 
     cause = undefined;
     await clock.advance(120_000);
-    expect([log.at("warn").length, recoveries(log)]).toEqual([3, ["route r recovered after 91 s"]]);
+    expect([log.at("warn").length, recoveries(log)]).toEqual([3, ["recovered after 91 s"]]);
   });
 
   // Node's timers can fire a fraction of a millisecond before the monotonic clock reaches their time.
@@ -209,7 +209,24 @@ describe("the log of a failing route", () => {
 
     await route.start();
     await clock.advance(120_000);
-    expect([log.at("warn"), recoveries(log)]).toEqual([["route r: away; retrying"], ["route r recovered after 3 s"]]);
+    expect([log.at("warn"), recoveries(log)]).toEqual([["away; retrying"], ["recovered after 3 s"]]);
+  });
+
+  it("has one short warning for an outage whose network error changes", async () => {
+    const outage = (code: string) => {
+      const cause = Object.assign(new Error(`connect ${code} 10.0.0.1:5432`), { code });
+      return new MqbError("X", "connection", "db is unavailable", { cause, hint: "check the address" });
+    };
+    const errors = [outage("ECONNRESET"), outage("ECONNREFUSED")];
+    const consumer = () => new FakeConsumer(errors.splice(0, 1));
+    const { route, clock, log } = harness({ consumer, route: { reconnect_interval_ms: 100 } });
+
+    await route.start();
+    await clock.advance(120_000);
+
+    expect(log.lines.filter(({ level }) => level === "warn")).toEqual([
+      { level: "warn", message: "db is unavailable (ECONNRESET); retrying", fields: { code: "X", route: "r" } },
+    ]);
   });
 
   it("has no recovery after a mere dead letter", async () => {
@@ -231,12 +248,12 @@ describe("the log of a failing route", () => {
     const before = log.at("warn").length;
     await clock.run(route.stop());
     expect(log.at("warn").slice(before)).toEqual([
-      "route r stops while offset 5 is failing, so it and the messages after it will be delivered again",
+      "stopping while offset 5 is failing, so it and the messages after it will be delivered again",
     ]);
   });
 
   it.each([
-    [{}, [], ["route r stops while offset 1 is failing, and the source may not deliver it again"]],
+    [{}, [], ["stopping while offset 1 is failing, and the source may not deliver it again"]],
     [DEAD_LETTER, ["1"], []],
   ])("has a warning or a letter if a stop loses a failing message (%j)", async (options, letters, warnings) => {
     const { clock, log, route, dead } = await start(
@@ -246,7 +263,7 @@ describe("the log of a failing route", () => {
     );
     await clock.advance(1000);
     await clock.run(route.stop());
-    expect([dead.texts, log.at("warn").filter((text) => text.includes("stops while"))]).toEqual([letters, warnings]);
+    expect([dead.texts, log.at("warn").filter((text) => text.includes("stopping"))]).toEqual([letters, warnings]);
   });
 });
 
@@ -273,9 +290,9 @@ it.each([
 });
 
 it.each([
-  ["kept", "all", "effectively_once", /payload:id$/],
-  ["single-reader", "all", "effectively_once", /provided that the input "source" has no other reader$/],
-  ["none", "none", "at_least_once", /has no order/],
+  ["kept", "all", "effectively_once", /the key id$/],
+  ["single-reader", "all", "effectively_once", /provided that the source source has no other reader$/],
+  ["none", "none", "at_least_once", /is unordered/],
 ] as const)("a source whose order is %s gives a keyed sink the order %s and %s", (order, scope, level, reason) => {
   const { plan } = harness({ input: { order }, output: KEYED }).route;
   expect(plan).toMatchObject({ order: { scope }, guarantee: { level, reason: expect.stringMatching(reason) } });

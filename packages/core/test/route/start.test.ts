@@ -29,7 +29,7 @@ describe("a start", () => {
     });
     expect(await route.start()).toBe("running");
     expect(opened).toEqual(["output", "input"]);
-    expect(log.at("info")).toEqual(['route r: at_least_once (the output "sink" may write a repeated message twice)']);
+    expect(log.at("info")).toEqual(["source → sink, at_least_once (a crash can repeat messages)"]);
     await clock.run(route.stop());
   });
 

@@ -15,7 +15,7 @@ describe("the status of a route", () => {
       lag: { oldestAgeMs: 0 },
       healthy: false,
       guarantee: "at_least_once",
-      guaranteeReason: 'the output "sink" may write a repeated message twice',
+      guaranteeReason: "the sink target may write a repeated message twice",
       accounting: expect.objectContaining({ received: 0 }),
       drops: [],
       reconnects: 0,

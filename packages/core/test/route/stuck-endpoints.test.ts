@@ -81,8 +81,8 @@ describe("a stop ends", () => {
     await h.route.start();
     expect(await stopping(h)).toMatchObject({ ms: 4000, result: { outcome: "stopped" } });
     expect(h.log.at("warn")).toEqual([
-      "route r: the input did not close within 2000 ms",
-      "route r: the output did not close within 2000 ms",
+      "the input did not close within 2000 ms",
+      "the output did not close within 2000 ms",
     ]);
   });
 

@@ -1,13 +1,12 @@
 import { type OpenContext, sessionKey } from "@mqb/sdk";
-import type { TopicPartition } from "./offsets.ts";
+import type { Partition } from "./partition.ts";
+
+type Assignment = Iterable<Pick<Partition, "topic" | "number">>;
 
 const LOGGED = sessionKey<string>("kafka logged assignment");
 
 /** Logs the partitions that this process reads, unless a rebalance or a reconnect has left them unchanged. */
-export function logAssignment(
-  { log, session }: Pick<OpenContext, "log" | "session">,
-  partitions: Iterable<TopicPartition>,
-): void {
+export function logAssignment({ log, session }: Pick<OpenContext, "log" | "session">, partitions: Assignment): void {
   const description = describeAssignment(partitions);
   if (session.get(LOGGED) === description) return;
 
@@ -16,9 +15,9 @@ export function logAssignment(
 }
 
 /** Returns a text such as `partitions 0-2, 5 of orders and partition 1 of refunds`, or `no partitions`. */
-export function describeAssignment(partitions: Iterable<TopicPartition>): string {
+export function describeAssignment(partitions: Assignment): string {
   const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  for (const { topic, number } of partitions) byTopic.set(topic, [...(byTopic.get(topic) ?? []), number]);
 
   const topics = [...byTopic].sort(([a], [b]) => a.localeCompare(b));
   const parts = topics.map(

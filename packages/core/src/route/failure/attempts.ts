@@ -256,6 +256,8 @@ export interface RetryWarning {
   readonly error: unknown;
   /** Used if the error has no hint. */
   readonly hint?: string | undefined;
+  /** A change of it is logged at once. Default: the innermost cause of the error. */
+  readonly cause?: string | undefined;
   /** The text says all that is useful, so the entry has neither the error nor a hint. */
   readonly isComplete?: boolean;
 }
@@ -288,8 +290,7 @@ export class RetryLog {
     this.failingSince ??= now;
     if (now - this.warnedAt < minIntervalMs) return;
 
-    const { text, error, hint: fallback, isComplete } = describe();
-    const cause = describeError(rootCause(error));
+    const { text, error, hint: fallback, isComplete, cause = describeError(rootCause(error)) } = describe();
     if (cause === this.cause && now - this.warnedAt < REPEAT_MS) return;
 
     this.cause = cause;
