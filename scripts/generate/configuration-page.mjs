@@ -32,7 +32,7 @@ export function configurationPage({ $defs: parts }) {
     "These are mqb's own options, which [the guide](../routes/configuration.md) introduces. Those of endpoints and steps are in the [reference of each package](README.md). `null` is the same as omitting a key, and any value can be a variable such as `${NAME}`. `mqb schema` prints everything as a JSON Schema.",
     "## Route options",
     optionList(optionsOf(route)),
-    "A route has either `from`, `steps` and `to`, or the long form's `input` and `output`. Those two each contain one endpoint and an optional `middlewares` list, whose last entry runs first.",
+    "A route has `from`, `steps` and `to`. In mq-bridge syntax (the long form), it has `input` and `output` instead. Each of those contains one endpoint and an optional `middlewares` list, whose last entry runs first.",
     "## Top-level keys",
     list("document"),
     "Any other key with `from` or `input` in it is a route of that name; keys that begin with `x-` are ignored and can hold YAML anchors.",

@@ -3,10 +3,10 @@ import { code } from "./markdown.mjs";
 const KINDS = {
   retryable: "a later attempt may succeed, so the message is tried again",
   permanent:
-    "retrying cannot help: the message becomes a dead letter, or `on_error` applies; from a source, the error fails the route",
+    "retrying cannot help: the message becomes a dead letter, or `on_error` applies; from a source, the error stops the route",
   connection: "the external system is unavailable: the route reconnects, and the message is never dead-lettered",
   config: "the configuration is invalid: the route does not start",
-  end: "the source has reached the end of its input",
+  end: "the source has no more messages",
 };
 
 /**

@@ -36,6 +36,8 @@ export function optionsOf(node, root = node, above = []) {
     const required = schema["required"]?.includes(name) === true && !("default" in option);
     const traits = [typeOf(option, root)];
     if (required) traits.push("required");
+    if (option["x-mqb-side"] === "input") traits.push("source only");
+    if (option["x-mqb-side"] === "output") traits.push("target only");
     if ("default" in option) traits.push(`default ${code(JSON.stringify(option["default"]))}`);
     if (option["secret"] === true) traits.push("secret");
     options.push({ name, required, text: `*(${traits.join("; ")})* ${explain(option)}`.trim(), fields: within(value) });
@@ -75,7 +77,7 @@ export function pathOf({ name }, prefix) {
 /** @param {Schema} option */
 function explain({ description, aliases = [], examples = [], deprecated }) {
   const parts = description ? [description.replace(/\s*\n\s*/g, " ")] : [];
-  if (aliases.length > 0) parts.push(`Also spelled ${aliases.map(code).join(", ")}`);
+  if (aliases.length > 0) parts.push(`Also called ${aliases.map(code).join(", ")}`);
   if (examples.length > 0) parts.push(`Example: ${examples.map(text).map(code).join(", ")}`);
   if (deprecated === true) parts.push("Deprecated");
   return parts.map(sentence).join(" ");

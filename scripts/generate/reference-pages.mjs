@@ -17,9 +17,10 @@ import { OptionLists, SHARED_PAGE } from "./shared-options.mjs";
 export function referencePages(plugins, packagesWithErrors, functions) {
   const documented = plugins.filter(hasReference);
   const lists = new OptionLists(documented.flatMap(componentsOf));
+  const allSchemes = documented.flatMap(({ schema }) => Object.keys(schema.schemes));
   const pages = new Map([
     ["README.md", referenceIndex(documented)],
-    [SHARED_PAGE, lists.sharedPage()],
+    [SHARED_PAGE, withSyntaxNote(lists.sharedPage())],
   ]);
 
   for (const plugin of documented) {
@@ -31,14 +32,27 @@ export function referencePages(plugins, packagesWithErrors, functions) {
       "<!-- Generated. -->",
       `# ${name}`,
       `See also the ${links.join(" and ")}.`,
-      ...componentsOf(plugin).map((component) => componentSection(component, lists.list(component))),
+      ...componentsOf(plugin).map((component) => componentSection(component, lists.list(component), allSchemes)),
       schema.expressions ? functions : "",
       foreignSchemes(schema),
       storeSection(schema),
     ]);
-    pages.set(pageName(name), `${text}\n`);
+    pages.set(pageName(name), withSyntaxNote(`${text}\n`));
   }
   return pages;
+}
+
+/**
+ * Explains the term "mq-bridge syntax" above the first section of a page that uses it.
+ * @param {string} page
+ */
+function withSyntaxNote(page) {
+  if (!page.includes("mq-bridge syntax")) return page;
+
+  const note =
+    "[*mq-bridge syntax*](../start/from-mq-bridge.md) is a route with `input` and `output` instead of `from` and `to`. " +
+    "Where its default differs, the parentheses show that default, and the text says what other routes and `mqb copy` use.";
+  return page.replace("\n## ", `\n${note}\n\n## `);
 }
 
 /** @param {PluginPackage[]} plugins */
@@ -60,7 +74,7 @@ function referenceIndex(plugins) {
 - [The command line](cli.md): commands, flags, exit codes and environment variables
 - [Shared options](${SHARED_PAGE}), such as TLS, CSV and SQL
 - [Errors](errors.md), by code
-- [What a copy does to its source](copy-sources.md)
+- [What \`mqb copy\` does to its source](copy-sources.md)
 - [Control metadata](control-metadata.md)
 - [Database types](../types/README.md)
 - [The TypeScript API](api.md), and [what is stable](../stability.md)
@@ -68,41 +82,53 @@ function referenceIndex(plugins) {
 
 ## Plugins
 
-Each page lists the options of a package's endpoints and steps. mqb redacts an option that is marked *secret* in all of its output.
+Each page lists the options of a package's endpoints and steps. mqb redacts an option that is marked *secret* wherever it prints it.
 
 ${entries.join("\n")}
 `;
 }
 
 /**
- * The endpoints and middlewares of a plugin.
+ * The endpoints and steps of a plugin. An endpoint is named after its first URI scheme that is also a valid key, so the
+ * type `sqlx` appears as `postgres`.
  * @param {PluginPackage} plugin
  */
 export function componentsOf({ name: packageName, schema }) {
   return Object.entries({ Endpoint: schema.endpoints, Step: schema.middlewares }).flatMap(([kind, definitions]) =>
-    Object.entries(definitions).map(([name, definition]) => ({
-      name,
-      definition,
-      page: pageName(packageName),
-      heading: `${kind} ${code(name)}`,
-      options: optionsOf(definition.schema),
-      schemes: Object.keys(schema.schemes).filter(
-        (key) => kind === "Endpoint" && schema.schemes[key]?.endpoint === name,
-      ),
-    })),
+    Object.entries(definitions).map(([type, definition]) => {
+      const schemes = Object.keys(schema.schemes).filter(
+        (key) => kind === "Endpoint" && schema.schemes[key]?.endpoint === type,
+      );
+      const keys = [type, ...definition.aliases];
+      const name = schemes.find((scheme) => keys.includes(scheme)) ?? type;
+
+      return {
+        name,
+        otherNames: keys.filter((key) => key !== name),
+        definition,
+        page: pageName(packageName),
+        heading: `${kind} ${code(name)}`,
+        options: optionsOf(definition.schema),
+        schemes,
+      };
+    }),
   );
 }
 
 /**
  * @param {ReturnType<typeof componentsOf>[number]} component
  * @param {string} options as a Markdown list
+ * @param {string[]} allSchemes those of all plugins
  */
-export function componentSection({ heading, definition, schemes }, options) {
+export function componentSection({ heading, otherNames, definition, schemes }, options, allSchemes = []) {
+  // The SQL plugins share one type and its aliases, but `mysql` is no name for PostgreSQL.
+  const aliases = otherNames.filter((alias) => schemes.includes(alias) || !allSchemes.includes(alias));
+
   const sentences = [sentence(definition.description)];
-  if (!definition.output) sentences.push("Source side only.");
-  if (!definition.input) sentences.push("Target side only.");
-  if (definition.aliases.length > 0) sentences.push(`Also spelled ${definition.aliases.map(code).join(", ")}.`);
-  if (schemes.length > 0) sentences.push(`URIs: ${schemeList(schemes)}.`);
+  if (!definition.output) sentences.push("Source only.");
+  if (!definition.input) sentences.push("Target only.");
+  if (aliases.length > 0) sentences.push(`Also called ${aliases.map(code).join(", ")}.`);
+  if (schemes.length > 0) sentences.push(`URI schemes: ${schemeList(schemes)}.`);
   return paragraphs([`## ${heading}`, sentences.join(" "), describeForms(definition.schema), options]);
 }
 

@@ -7,7 +7,7 @@ import { optionLine, pathOf } from "./options.mjs";
 /** @import { Option } from "./options.mjs" */
 
 /**
- * @typedef {object} Section an endpoint, a middleware or a shared set
+ * @typedef {object} Section an endpoint, a step or a shared set
  * @property {string} name
  * @property {string} page
  * @property {string} heading
@@ -34,7 +34,7 @@ export class OptionLists {
   /** @param {Section} section */
   list(section) {
     const shared = this.#shared.get(keyOf(section.options));
-    if (shared) return reference(linkTo(shared), section.options, "");
+    if (shared) return reference(`[the shared options](${SHARED_PAGE}#${anchor(shared.heading)})`, section.options, "");
     return this.#lines(section, section.options, "").join("\n");
   }
 
@@ -103,7 +103,10 @@ function findSharedSets(sections) {
       for (const option of options) visit(section, option.name, option.fields);
     } else if (firstPages.get(key) !== section.page) {
       const isTaken = [...shared.values()].some((other) => other.name === name);
-      const heading = isTaken ? `${code(name)} of ${code(section.name)}` : code(name);
+      // If the set is all the options of several endpoints, the heading names each of them.
+      const owners = sections.filter((other) => keyOf(other.options) === key).map((other) => other.name);
+      const names = (owners.length > 1 ? [...new Set(owners)] : [name]).map(code).join(", ");
+      const heading = isTaken ? `${names} of ${code(section.name)}` : names;
       shared.set(key, { name, page: SHARED_PAGE, heading, options });
     }
   };

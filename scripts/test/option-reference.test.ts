@@ -25,6 +25,16 @@ it.each(["ca_file", "backslash_null", "outbox_order", "roll_bytes", "delete_valu
   },
 );
 
+it.each([
+  ["postgres.md", "postgres", "Also called `sqlx`, `postgresql`."],
+  ["sqlite.md", "sqlite", "Also called `sqlx`."],
+  ["redis.md", "redis", "Also called `redis_streams`."],
+  ["object-store.md", "s3", "Also called `object_store`, `objectstore`."],
+  ["http-bulk.md", "elasticsearch", "Also called `opensearch`."],
+])("%s has a heading for the scheme %s, and lists its other names", (page, scheme, otherNames) => {
+  expect(sectionAt({ page, hash: `endpoint-${scheme}`, prefix: "" }).join("\n")).toContain(otherNames);
+});
+
 interface Location {
   readonly page: string;
   readonly hash: string;
@@ -57,6 +67,6 @@ function sectionAt({ page, hash }: Location): string[] {
 }
 
 function linkIn(text: string): Location | undefined {
-  const [, parent, page, hash] = /See \[`\w+\.?(.*?)`\]\((.+?)#(.+?)\)/.exec(text) ?? [];
+  const [, parent, page, hash] = /See \[(?:`[\w-]+\.?(.*?)`|the shared options)\]\((.+?)#(.+?)\)/.exec(text) ?? [];
   return page && hash ? { page, hash, prefix: parent ? `${parent}.` : "" } : undefined;
 }

@@ -13,15 +13,19 @@ describe("a list of options", () => {
         ratio: { type: "number", exclusiveMinimum: 0, maximum: 1 },
         wait_ms: { type: "integer", minimum: 1, maximum: 2 ** 31 - 1 },
         password: { type: "string", description: "For the login.", secret: true },
+        group: { type: "string", "x-mqb-side": "input" },
+        key: { type: "string", "x-mqb-side": "output", default: "id" },
       },
       ["path", "size"],
     );
     expect(lines(schema)).toEqual([
       "- **`path`** *(string; required)* The file. Example: `a.csv`.",
-      "- **`size`** *(integer 1–9; default `4`)* Also spelled `bytes`.",
+      "- **`size`** *(integer 1–9; default `4`)* Also called `bytes`.",
       "- **`ratio`** *(number >0, ≤1)*",
       "- **`wait_ms`** *(integer ≥1)*",
       "- **`password`** *(string; secret)* For the login.",
+      "- **`group`** *(string; source only)*",
+      '- **`key`** *(string; target only; default `"id"`)*',
     ]);
   });
 

@@ -33,12 +33,13 @@ export interface CaptureConfig {
 export const captureOptions = {
   refresh_interval_ms: z.int().min(1).max(MAX_TIMER_MS).nullish().meta({
     default: DEFAULT_REFRESH_INTERVAL_MS,
-    description: "How often `consume: mirror` looks for new and altered tables.",
+    description: "How often a mirror checks for new and altered tables.",
   }),
   empty_target_on_recopy: z.boolean().nullish().meta({ default: false, description: EMPTY_TARGET_ON_RECOPY }),
   id_hash: z.enum(["fnv1a", "sha256"]).nullish().meta({
     default: "fnv1a",
-    description: "The hash function for message ids.",
+    description:
+      "The hash function that derives a message ID from each change. `fnv1a` is the one that mq-bridge uses.",
   }),
 };
 

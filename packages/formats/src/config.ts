@@ -21,7 +21,7 @@ const sourceText = (description: string, example: string) =>
     .string()
     .min(1)
     .nullish()
-    .meta({ description: `Source: ${description}`, examples: [example] });
+    .meta({ description, examples: [example] });
 
 /** The `csv` block of `file` and `object_store`. */
 export const csvConfig = z
@@ -31,7 +31,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Field separator: one ASCII character, a name (`tab`, `space`, `comma`, `semicolon`, `pipe`), a hex byte (`0x1f`), or on a source `auto`: the most frequent of `,` `;` tab `|` outside quotes in the first record.",
+          "The character between fields. Write one ASCII character, a name (`tab`, `space`, `comma`, `semicolon`, `pipe`) or a hex byte. A source also accepts `auto`, which picks the most frequent of comma, semicolon, tab and pipe outside quotes in the first record. A source such as `orders.csv` uses `auto` unless you set another.",
         default: ",",
         examples: [";", "tab", "0x1f", "auto"],
       }),
@@ -40,7 +40,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Quote character, or `none`: quotes are ordinary data, and a sink rejects values that need quoting.",
+          "The character that quotes a field. With `none`, quotes are ordinary data, and a target rejects a value that would need them.",
         default: '"',
         examples: ["'", "none"],
       }),
@@ -49,11 +49,12 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Source: the escape character inside quotes, as in MySQL exports. Doubled quotes are still recognized. Not allowed on a sink, which always doubles quotes.",
+          "The character that escapes a quote inside a quoted field, as in MySQL exports. Doubled quotes are still recognized. Source only: a target always doubles quotes.",
         examples: ["\\"],
       }),
     header: z.boolean().nullish().meta({
-      description: "Whether the first record names the columns; on a sink, whether a header is written.",
+      description:
+        "Whether the first line has the column names. A source reads the names from it, and a target writes them.",
       default: true,
     }),
     columns: z
@@ -61,7 +62,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "Column names. Source: replaces the header's names; required without a header, where an empty list, the default of a path, means `column1`, `column2` and so on. Sink: exactly these columns, in this order.",
+          "The column names. A target writes exactly these columns, in this order. A source uses them instead of the names in the header, and needs them if there is no header. An empty list then means `column1`, `column2` and so on, which is the default for a path such as `orders.csv`.",
         examples: [["id", "name"]],
       }),
     null: z
@@ -70,57 +71,62 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "The unquoted cell that represents null; a string with the same text is quoted. Unless it is set, a sink writes `null` for a null and an empty cell for a missing field; `mqb copy` and short routes set an empty string. A source reads every cell as a string unless this is set, for example to an empty string; then it also keeps the quotes of a cell that continues after them.",
+          'The text of a cell that means null. It counts only without quotes, so a target quotes a string with the same text. The default is an empty cell. In mq-bridge syntax there is no default: a source reads every cell as a string, and a target writes `null` for a null and an empty cell for a missing field. When this option is set, a source also keeps the quotes of a cell that continues after them, such as `"a"b`.',
         examples: ["", "\\N", "null"],
       }),
     backslash_null: z.boolean().nullish().meta({
       description:
-        "An unquoted `\\N`, as MySQL and ClickHouse export it, is null too; a sink quotes a string with that text. On in a copy to or from a database, or with a step that reads fields, unless `csv.null` is set.",
+        "Also read an unquoted `\\N` as null, as MySQL and ClickHouse export it. A target then quotes a string with that text. It is turned on automatically between CSV and a database, or if a step reads the CSV's fields, unless you set `csv.null` or use mq-bridge syntax.",
       default: false,
     }),
-    null_values: sourceText("further cells that represent null, quoted or not, separated by commas.", "NULL,NA,\\N"),
-    skip: z.int().min(0).nullish().meta({ description: "Source: the number of lines to skip before the header." }),
+    null_values: sourceText(
+      "Further cell values that a source reads as null, separated by commas. They count with or without quotes.",
+      "NULL,NA,\\N",
+    ),
+    skip: z.int().min(0).nullish().meta({ description: "The number of lines that a source skips before the header." }),
     decimal: z.enum([",", "."]).nullish().meta({
-      description: "Source: the decimal separator. With `,`, cells such as `1234,56` and `1.234,56` become `1234.56`.",
+      description:
+        "The decimal separator of the numbers that a source reads. With `,`, the cells `1234,56` and `1.234,56` both become `1234.56`.",
       default: ".",
     }),
     thousands: z.enum([".", ",", "'", "space"]).nullish().meta({
-      description: 'Source: the thousands separator, which is removed from numbers. `.` implies `decimal: ","`.',
+      description: 'The thousands separator, which a source removes from numbers. `.` implies `decimal: ","`.',
     }),
     date_format: sourceText(
-      "cells with such a date, and optionally a time of day, become ISO 8601. It consists of `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`.",
+      "The format of the dates that a source converts to ISO 8601. With `DD.MM.YYYY`, `31.01.2026` becomes `2026-01-31`. A time of day may follow the date. Use `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`.",
       "DD.MM.YYYY",
     ),
     epoch: z
       .record(z.string(), z.enum(["s", "ms", "us"]))
       .nullish()
       .meta({
-        description: "Source: the columns with Unix times, and their units. They become ISO 8601 in UTC.",
+        description:
+          "The columns that contain Unix times, each with its unit. A source converts them to ISO 8601 in UTC.",
         examples: [{ created_at: "ms" }],
       }),
     text: sourceText(
-      "the columns that are strings, separated by commas. No target infers another type for them, and `decimal`, `thousands` and `date_format` leave them as written.",
+      "The columns that a source must keep as strings, separated by commas, such as product codes that look like numbers. No target infers another type for them, and `decimal`, `thousands` and `date_format` do not change them.",
       "sku",
     ),
     encoding: z.enum(CSV_ENCODINGS).nullish().meta({
       description:
-        "Source: the character encoding. With `utf-8`, invalid bytes fail the route. If unset, the file is read as UTF-8 and invalid bytes become U+FFFD, with a warning that names the line.",
+        "The character encoding of the file that a source reads. With `utf-8`, the default for a path such as `orders.csv`, invalid bytes stop the route with an error. In mq-bridge syntax, the default reads UTF-8 too, but replaces invalid bytes with U+FFFD and logs a warning with the line.",
     }),
     bom: z.boolean().nullish().meta({
-      description: "Sink: start a new file with a byte-order mark, which Excel needs to recognize UTF-8.",
+      description: "Make a target start each new file with a byte-order mark, which Excel needs to recognize UTF-8.",
       default: false,
     }),
     nested: z.enum(["flatten", "json"]).nullish().meta({
       description:
-        "Sink: a nested object becomes one `parent.child` column per leaf, or JSON text in one cell. If unset, objects are flattened unless their keys vary within the first batch. Arrays are always JSON text.",
+        "How a target writes nested objects. `flatten` gives each nested field its own column, such as `address.city`. `json`, the default for a path such as `orders.csv`, writes the object as JSON text in one cell. In mq-bridge syntax, objects are flattened by default, unless their keys vary within the first batch. Arrays are always JSON text.",
     }),
     on_mismatch: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "Sink: what happens to a record whose keys differ from the columns. `warn` omits extra fields, and logs and counts the record; `fail` rejects it. If unset, missing fields are null, and a field without a column stops the output, so that the record stays at the source.",
+        "What a target does with a record whose fields differ from the columns. `warn` writes it without the extra fields, and logs and counts that. `fail` rejects it. By default, missing fields are written as null, and an extra field stops the route with an error; that record is not acknowledged, and will be delivered again. If you set `columns`, extra fields are always omitted.",
     }),
     on_ragged: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "Source: a row with too few or too many fields is padded or truncated, logged and counted, or fails the route with its line and offset.",
+        "What a source does with a row that has too few or too many fields. `warn` pads or truncates the row, and logs and counts that. `fail` stops the route with an error that gives the line and offset, and is the default for a path such as `orders.csv`.",
       default: "warn",
     }),
     max_field_bytes: z
@@ -130,11 +136,11 @@ export const csvConfig = z
       .default(MAX_FIELD_BYTES)
       .meta({
         description:
-          "Source: a longer field (most likely a quote that is never closed) fails the route with its line number.",
+          "The maximum size of a field that a source reads. A larger one stops the route with an error that gives its line. The usual cause is a quote that is never closed.",
       }),
   })
   .meta({
-    description: "The CSV dialect; used with `format: csv` only.",
+    description: "Settings for CSV, such as the separator and the encoding. Other formats ignore them.",
   });
 
 export type CsvConfig = z.input<typeof csvConfig>;
@@ -147,7 +153,7 @@ export const formatConfig = z
   .default("normal")
   .meta({
     description:
-      "The record format. `normal`, `json` and `text` store the ID and metadata with the payload (aliases `envelope`, `envelope_json`, `envelope_text`), `raw` is the payload alone (alias `payload`), `csv` and `parquet` a row, and `json_array` an item of a JSON array.",
+      "How each message is stored in the file. `raw` (or `payload`) stores only the payload. `csv` and `parquet` store it as a row, and `json_array` as an item of one JSON array. `normal`, `json` and `text` (or `envelope`, `envelope_json` and `envelope_text`) also store the message's ID and metadata. For a path such as `orders.csv`, the extension chooses the format.",
     "x-mqb-value-hints": {
       ndjson: "for plain JSON lines write raw",
       jsonl: "for plain JSON lines write raw",
@@ -156,14 +162,14 @@ export const formatConfig = z
 
 export const compressionConfig = z.enum(CODEC_NAMES).default("none").meta({
   description:
-    "The compression codec of the file. A sink writes one member per batch; the file stays readable with `zcat`, `lz4 -d`, `zstdcat`. With `format: parquet`, the codec of the columns.",
+    "The compression codec of the file. A target compresses each batch separately, and `zcat`, `lz4 -d` or `zstdcat` can still read the whole file. With `format: parquet`, it is the codec of the columns.",
 });
 
 export const delimiterConfig = z
   .string()
   .nullish()
   .meta({
-    description: "The record delimiter: a string of 1 to 16 bytes, or one byte as `0xNN`.",
+    description: "The text between records: a string of 1 to 16 bytes, or one byte written as `0xNN`.",
     default: "\n",
     examples: ["\r\n", "|", "0x00"],
   });
@@ -172,11 +178,14 @@ const middlewareOnly = (field: string) =>
   z
     .never({ error: `${field} belongs to the encryption middleware only; data at rest has no metadata of its own` })
     .optional()
-    .meta({ description: "Not allowed here; applies only to the encryption middleware." });
+    .meta({ description: "Not allowed here. It is an option of the `encryption` step only." });
 
 /** The at-rest `encryption` block. */
 export const encryptionConfig = z.strictObject({
-  cipher: z.enum(["xchacha20poly1305", "aes256gcm"]).default("xchacha20poly1305").meta({ description: "AEAD cipher." }),
+  cipher: z
+    .enum(["xchacha20poly1305", "aes256gcm"])
+    .default("xchacha20poly1305")
+    .meta({ description: "The encryption algorithm. Both also detect data that was tampered with." }),
   key_id: z.string().default("default").meta({
     description: "The key ID. It is stored unencrypted with the data so that readers can select the key.",
   }),

@@ -13,7 +13,7 @@ export const tlsSchema = z.strictObject({
   required: z.boolean().nullish().meta({
     default: false,
     description:
-      "Enable TLS. The other fields have no effect unless this or the URL scheme, such as `https://`, enables it.",
+      "Use TLS. A URL scheme such as `https://` also turns it on. While TLS is off, the other fields have no effect.",
   }),
   ca_file: z
     .string()
@@ -21,7 +21,7 @@ export const tlsSchema = z.strictObject({
     .nullish()
     .meta({
       description:
-        "PEM file of trusted certificate authorities, replacing the system's. On a listener, clients must present a certificate issued by one of them.",
+        "A PEM file with the certificate authorities to trust instead of the system's. If a source listens for connections, its clients must present a certificate that one of them issued.",
       examples: ["/etc/ssl/private-ca.pem"],
     }),
   cert_file: z
@@ -29,7 +29,8 @@ export const tlsSchema = z.strictObject({
     .min(1)
     .nullish()
     .meta({
-      description: "PEM file of this endpoint's certificate, followed by any intermediates. Requires key_file.",
+      description:
+        "A PEM file with the certificate that mqb presents, followed by any intermediate certificates. Requires `key_file`.",
       examples: ["/etc/ssl/mqb.pem"],
     }),
   key_file: z
@@ -37,10 +38,13 @@ export const tlsSchema = z.strictObject({
     .min(1)
     .nullish()
     .meta({
-      description: "PEM file of the private key for cert_file.",
+      description: "A PEM file with the private key of `cert_file`.",
       examples: ["/etc/ssl/mqb.key"],
     }),
-  cert_password: z.string().nullish().meta({ secret: true, description: "The password of an encrypted key_file." }),
+  cert_password: z
+    .string()
+    .nullish()
+    .meta({ secret: true, description: "The password of `key_file`, if that is encrypted." }),
   accept_invalid_certs: z.boolean().nullish().meta({
     default: false,
     description: "Skip verification of the server certificate. Insecure; for tests only.",

@@ -20,7 +20,7 @@ export const REQUEST_OVERHEAD_BYTES = 8 * KIB;
 /** The `max_buffered_bytes` option of a listener. */
 export const maxBufferedBytesSchema = integer(MIB).nullish().meta({
   description:
-    "Listener: the memory for all messages that it is receiving, after decompression. When it is full, stalled and large requests are rejected first. Default: 96 MiB, or 1.5 times the size limit of a message if that is more. One message can use two thirds of it.",
+    "The memory limit for all messages that a listening source is receiving, measured after decompression. At the limit, stalled and large requests are rejected first. One message can use at most two thirds of it. Default: 96 MiB, or 1.5 times the maximum message size if that is more.",
   "x-mqb-side": "input",
 });
 

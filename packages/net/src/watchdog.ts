@@ -13,7 +13,7 @@ const MAX_UNKNOWN_PERIODS = 45;
 export const responseTimeoutSchema = z.int().min(100).max(MAX_TIMER_MS).nullish().meta({
   default: DEFAULT_RESPONSE_TIMEOUT_MS,
   description:
-    "After this long without a response, check on a new connection whether the server is still executing the statement, and reconnect if it is not. Long statements are not interrupted.",
+    "How long to wait for the server before checking whether the connection is dead. The check uses a second connection. If the server is still executing the statement, mqb keeps waiting, so slow statements are not interrupted. Otherwise it reconnects.",
 });
 
 /**

@@ -12,7 +12,7 @@ const ONE_HOP = /^\s*mqb\.src\./i;
 export function trustMetadataField(meta: Partial<FieldMeta> = {}) {
   return field(z.boolean(), false, {
     description:
-      "Accept `mqb.*` metadata, such as change operations, from the peer. Set it on a link between two mqb processes. By default only `mqb.id` is accepted.",
+      "Accept `mqb.*` metadata from the other end of the connection. By default only `mqb.id` is accepted, because other entries can turn a message into a change event that deletes rows. Set it on an authenticated link between two mqb processes.",
     ...meta,
   });
 }

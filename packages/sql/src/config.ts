@@ -18,7 +18,7 @@ export const sqlxSchema = z
       .min(1)
       .meta({
         description:
-          "The database. The scheme picks the driver: postgres, mysql, mariadb, sqlite, or that of another installed plugin.",
+          "The URL of the database. Its scheme selects the driver: `postgres`, `mysql`, `mariadb`, `sqlite`, or that of another installed plugin.",
         examples: ["postgres://app@db.example/shop", "sqlite:///var/lib/mqb/orders.db"],
       }),
     username: text.meta({ description: "The user name. Overrides the one in the URL." }),
@@ -26,20 +26,20 @@ export const sqlxSchema = z
     table: text.meta({
       "x-mqb-template": "required",
       description:
-        'The table, as `table` or `schema.table`; put `"quotes"` around a part that contains a dot. In an output it may contain `${metadata:…}` and `${payload:…}`, and without it each change event is applied to the table that it came from. With `publication` it is the table that `create_publication` publishes, and does not filter.',
+        "The table to read or write, as `table` or `schema.table`. Put double quotes around a name that contains a dot. A target accepts placeholders, as in `orders_${payload:region}`. A target without `table` applies each change event to a table named like the one that it came from. On a source with `publication`, it only names the table for `create_publication`, and does not filter the changes.",
       examples: ["orders"],
     }),
     schema: text.meta({
       ...output,
       description:
-        "PostgreSQL, without `table`: the schema for the tables of a mirror or of a copy of several tables. Default: the schema of each source table, or the name of its MySQL database. In a URI with `table`, or of a source, it qualifies the table names.",
+        "The PostgreSQL schema in which a target without `table` writes its tables, as in a mirror. Default: the schema of each source table, or the name of its MySQL database. In a URI, it also qualifies `table` and `tables`: `?schema=sales&table=orders` means `sales.orders`.",
       examples: ["public"],
     }),
     insert_query: text.meta({
       ...output,
       "x-mqb-template": true,
       description:
-        "The statement for each message. Default: `INSERT INTO <table> (payload) VALUES (?)`. `${payload:field}` and `${metadata:key}` are bound as values, never spliced into the text.",
+        "Your own SQL statement to run for each message. Placeholders such as `${payload:id}` and `${metadata:key}` are bound as parameters, so a message cannot inject SQL. Without this option and `columns`, the statement is `INSERT INTO <table> (payload) VALUES (?)`.",
       examples: ["INSERT INTO orders (id, total) VALUES (${payload:id}, ${payload:total}) ON CONFLICT (id) DO NOTHING"],
     }),
     columns: z
@@ -48,12 +48,12 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "`auto`: write each top-level field of the JSON payload into the column of the same name. `detect`, the default in a URI: the same, but a field without a column fails its message, and a value that the database would reinterpret, such as `007` for an integer, is rejected. A table with a `payload` column receives whole messages, unless they have that field.",
+          "Write each top-level field of the JSON payload to the column of the same name. `auto` omits a field that has no column, with a warning. `detect`, the default in a URI, rejects such a message, and also one with a value that the database would reinterpret, such as `007` for an integer. If the table has a `payload` column and the messages have no such field, `detect` stores each whole message there; see `fill_columns`.",
       }),
     fill_columns: flag.meta({
       ...output,
       description:
-        "With `columns: detect`: messages whose fields all have columns are written as rows, even if the table also has a nullable `payload` column. On in a copy.",
+        "Write fields to their columns even if the table has a nullable `payload` column, which would otherwise get the whole message. It applies with `columns: detect`, if every field has a column. It is turned on automatically, except in mq-bridge syntax.",
     }),
     add_columns: z
       .union([z.boolean(), z.literal("auto")])
@@ -61,12 +61,13 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "With `columns`: before the first row, add the columns that the input describes and an existing table lacks. `auto`, the default with `mqb copy --overwrite`: only if the input has every column of the table.",
+          "Before writing the first row, add the source's columns that the existing table lacks. `auto` does so only if the source also has every column of the table, and is the default of `mqb copy --overwrite`. Requires `columns`.",
       }),
     key: text.meta({
       ...output,
       ...commaSeparated,
-      description: "With `columns: auto`: the key columns, separated by commas. Makes the insert an upsert.",
+      description:
+        "The columns that identify a row, separated by commas. Each write becomes an upsert: a message whose key already exists updates that row. The columns need a unique index. Requires `columns`, which a URI sets for you.",
       examples: ["id"],
     }),
     on_conflict: z
@@ -75,17 +76,17 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "With `columns`, for a row whose key exists. `skip`: keep the stored row and count a duplicate; the key is `key`, or else any unique index. `update`: upsert by `key`, or else by the primary key. `fail`: reject the row. Default: `update` with `key` or a cursor input, and otherwise `fail`.",
+          "What to do with a row whose key already exists. `update` updates the stored row, which it finds by `key` or else by the primary key. `skip` keeps the stored row and counts a duplicate; without `key`, any unique index counts. `fail` rejects the new row. Default: `update` if you set `key` or the source has a `cursor_column`, otherwise `fail`. Requires `columns`.",
       }),
     apply_changes: flag.meta({
       ...output,
       description:
-        "With `columns` or without `table`: `true` applies change events from any input, by `key` or else by the primary key; `false` writes them as ordinary rows. A short route or a copy sets `true` for a CDC input. Default: the events of a CDC input are applied with `key`, with `on_conflict: update`, without `table` or in a mirror, and otherwise inserted; any other event fails.",
+        "Apply change events as inserts, updates and deletes, matching rows by `key` or else by the primary key. With `false`, each event is written as an ordinary row. It is turned on automatically if the source is a change stream; set it yourself for events that arrive another way, such as through a broker, or they cause an error. In mq-bridge syntax, a change stream is applied by default only with `key`, with `on_conflict: update`, without `table` or in a mirror, and is otherwise inserted. With `table`, it requires `columns`.",
     }),
     exactly_once: flag.meta({
       ...output,
       description:
-        "Store the input's position in the table `mqb_positions`, in the transaction that writes the rows, and skip redelivered messages. It needs no key. The input must be Kafka, JetStream, a SQL cursor or a change stream.",
+        "Write each message exactly once, even without a key. The source's checkpoint is stored in the table `mqb_positions`, in the same transaction as the rows, so redelivered messages can be skipped. The source must be Kafka, JetStream, a SQL cursor or a change stream.",
     }),
     json_strings: z
       .enum(["parse", "keep"])
@@ -93,7 +94,7 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "With `columns: auto`: whether a string for a JSON column is JSON text (`parse`, as MySQL and SQLite inputs emit it) or a JSON string (`keep`, as PostgreSQL inputs do). Detected for inputs that describe their types. Otherwise it is JSON text, except for PostgreSQL with `value_format: standard`.",
+          'How a string is written to a JSON column. `parse` treats it as JSON text, so `"[1]"` becomes an array; use it for rows from MySQL or SQLite. `keep` stores it as a JSON string; use it for rows from PostgreSQL. If the source reports its column types, mqb chooses by those. Otherwise the default is `parse`, or `keep` for a PostgreSQL target with `value_format: standard`. Requires `columns`.',
       }),
     invalid_dates: z
       .enum(["reject", "set_null", "clamp"])
@@ -102,7 +103,7 @@ export const sqlxSchema = z
         ...output,
         default: "reject",
         description:
-          "Converts a date or timestamp such as `0000-00-00`, `2024-00-10` or `2024-02-30`, and for MySQL also `infinity` and dates before year 1 or after 9999. `set_null`: write NULL. `clamp`: write the nearest date that the column stores. `reject`: fail the message if the database cannot store it.",
+          "What to do with an invalid date or timestamp, such as `0000-00-00`, `2024-00-10` or `2024-02-30`. For MySQL, that includes `infinity` and years before 1 or after 9999. `reject` rejects the message if the database cannot store the value. `set_null` writes NULL. `clamp` writes the nearest date that the column can store.",
       }),
     invalid_times: z
       .enum(["reject", "set_null", "clamp"])
@@ -111,7 +112,7 @@ export const sqlxSchema = z
         ...output,
         default: "reject",
         description:
-          "Converts a time that is negative or later than `24:00:00`, as MySQL's TIME allows. `set_null`: write NULL. `clamp`: write `00:00:00` or `24:00:00`. `reject`: fail the message if the database cannot store it.",
+          "What to do with a time that is negative or later than `24:00:00`, which MySQL's TIME allows. `reject` rejects the message if the database cannot store the value. `set_null` writes NULL. `clamp` writes `00:00:00` or `24:00:00`.",
       }),
     nul_characters: z
       .enum(["reject", "remove", "replace"])
@@ -120,28 +121,29 @@ export const sqlxSchema = z
         ...output,
         default: "reject",
         description:
-          "Converts the NUL characters in text, JSON and arrays, which PostgreSQL cannot store. `remove`: omit them. `replace`: write U+FFFD instead. `reject`: fail the message if the database cannot store it.",
+          "What to do with NUL characters in text, JSON and arrays, which PostgreSQL cannot store. `reject` rejects the message if the database cannot store them. `remove` omits them. `replace` writes U+FFFD instead.",
       }),
     extra_column: text.meta({
       ...output,
-      description: "With `columns: auto`: the column that takes the fields without a column, as one JSON object.",
+      description:
+        "The column that collects all fields without a column of their own, as one JSON object. Requires `columns`.",
     }),
     auto_create_table: flag.meta({
       ...output,
       description:
-        "Create a missing table. With `columns` it gets the input's column types, or types inferred from the first rows; otherwise it is a queue table (id, payload, locked_until, created_at). Default: on in a URI and without `table`.",
+        "Create the table if it does not exist. With `columns`, it gets the source's column types, or types inferred from the first rows. Without `columns`, it is a queue table with `id`, `payload`, `locked_until` and `created_at`. It is on by default in a URI, and for a target without `table`.",
     }),
     bulk_copy: flag.meta({
       ...output,
       default: false,
       description:
-        "Write with COPY. PostgreSQL only. Unless it is set to `false`, COPY is also used for a table that the route creates or loads, and for the rows of another PostgreSQL table with the same column types.",
+        "Write rows with PostgreSQL's `COPY`, which is faster than `INSERT`. If you omit it, mqb still uses `COPY` for a table that the route creates or replaces, and for rows from a PostgreSQL table with the same column types. Set it to `false` to prevent that.",
     }),
     advance_sequences: flag.meta({
       ...output,
       default: false,
       description:
-        "When the output closes, move the sequence of each unique serial or identity column forward to the greatest stored value. PostgreSQL only. On in a copy from a file, a table, a collection or a download.",
+        "When the target closes, advance the sequence of each unique serial or identity column to the greatest stored value, so that later inserts do not collide with copied IDs. PostgreSQL only. It is turned on automatically if the source is a file, table, collection or download, except in mq-bridge syntax.",
     }),
     load_mode: z
       .enum(["replace"])
@@ -149,55 +151,56 @@ export const sqlxSchema = z
       .meta({
         ...output,
         description:
-          "`replace`: the rows of a drain replace those of the table in one step. A failed or interrupted load leaves the table unchanged. In a mirror, `replace` allows the first copy to remove rows that the target already has. Default: each batch is committed on its own.",
+          "Set it to `replace` to replace all rows of the table in one step. The source must have an end, like a file or a table. A failed or interrupted run leaves the table unchanged. In a mirror, `replace` instead allows the initial snapshot to remove the rows that the target already has. By default, rows are added and each batch is committed separately.",
       }),
     lookup_query: text.meta({
       ...output,
       "x-mqb-template": true,
       description:
-        "Reply to each message with the first row of this query, as a JSON object. Tokens as in insert_query.",
+        "Run this query for each message, and reply with its first row as a JSON object. Use it in a `lookup` step. Placeholders are bound as parameters, as in `insert_query`.",
       examples: ["SELECT name FROM customers WHERE id = ${payload:customer_id}"],
     }),
     tables: text.meta({
       ...input,
       ...commaSeparated,
       description:
-        "Read these tables once, as insert events. Names are separated by commas; `*` matches any characters, and a leading `!` excludes. In a PostgreSQL or MySQL URI, it selects a snapshot of the CDC endpoint.",
+        "Read several tables once, and deliver each row as an insert event. Separate the names with commas. `*` matches any characters and a leading `!` excludes, so `*,!logs` reads every table except `logs`. In a PostgreSQL or MySQL URI, it is short for `postgres-cdc` or `mysql-cdc` with `consume=snapshot`.",
       examples: ["*,!logs"],
     }),
     where: text.meta({
       ...input,
-      description: "With `table`: a SQL condition that selects the rows to read.",
+      description: "Read only the rows of `table` that match this SQL condition.",
       examples: ["status = 'paid' and total > 10"],
     }),
     select_columns: text.meta({
       ...input,
       ...commaSeparated,
-      description: "With a `table` that is read once: the columns to read, separated by commas. Default: all.",
+      description:
+        "Read only these columns of `table`, separated by commas. It needs a table that is read once, so it does not work for a queue, an outbox, or a cursor that keeps polling or stores a checkpoint. Default: all columns.",
       examples: ["id,total"],
     }),
     query: text.meta({
       ...input,
-      description: "Run this SELECT once, and emit each row as a JSON object.",
+      description: "Run this SELECT once, and deliver each row as a JSON object.",
       examples: ["SELECT country, count(*) AS orders FROM orders GROUP BY country"],
     }),
     delete_after_read: flag.meta({
       ...input,
       default: false,
       description:
-        "Queue mode: delete a row when its message is acked. Otherwise it is redelivered when its 60 s lease expires.",
+        "Read the table as a queue, and delete each row when its message is acknowledged. A queue table has the columns `id`, `payload` and `locked_until`. In mq-bridge syntax, a queue row that is not deleted is delivered again when its 60-second lease expires.",
     }),
     outbox_order: text.meta({
       ...input,
       description:
-        "Relay the table as a transactional outbox: deliver its committed rows in the order of this column, and delete each one when it is acked. The column `payload` is the payload, and the others are metadata. One process relays at a time.",
+        "Read the table as a transactional outbox, sorted by this column. Each committed row is delivered, and deleted when it is acknowledged. The column `payload` becomes the payload, and the other columns become metadata. Only one process reads the outbox at a time.",
       examples: ["id"],
     }),
     peek: flag.meta({
       ...input,
       default: false,
       description:
-        "Queue mode: read each row once, without leasing or deleting it. `mqb copy` sets it unless `delete_after_read` or `outbox_order` is set.",
+        "Read each row of a queue table once, without leasing or deleting it. It is turned on automatically unless you set `delete_after_read`, `outbox_order` or `select_query`, except in mq-bridge syntax.",
     }),
     last: z
       .int()
@@ -206,12 +209,12 @@ export const sqlxSchema = z
       .meta({
         ...input,
         description:
-          "Start at this many rows before the end, in the order of `cursor_column` or else of a numeric primary key. A cursor that keeps polling also includes the rows that share the value of the first one.",
+          "Start this many rows before the end of the table. Rows are sorted by `cursor_column`, or else by a numeric primary key. A cursor that keeps polling can deliver more, because it includes all rows with the same cursor value as the first.",
       }),
     cursor_column: text.meta({
       ...input,
       description:
-        "Read the table in the order of this column, whose values must increase, and keep polling for new rows. Separate the columns of a composite key with commas. Without it, a table that is not a queue is read once.",
+        "Keep polling for rows with a greater value in this column. Its values must increase, like those of `id` or `updated_at`. To use several columns, separate them with commas. Without it, a table that is not a queue is read once.",
       examples: ["id"],
     }),
     cursor_nulls: z
@@ -221,7 +224,7 @@ export const sqlxSchema = z
         ...input,
         default: "skip",
         description:
-          "The rows whose `cursor_column` is NULL. `skip`: omit them. `reread`: deliver them in every run, and poll for new ones. `fail`: stop if one exists. `auto`, the default of `mqb copy` and of `drain_end: backlog`: `reread` if the output upserts or no position is stored, and otherwise `fail`.",
+          "What to do with rows whose `cursor_column` is NULL. `skip` omits them. `reread` delivers them in every run, and polls for new ones. `fail` stops with an error if there is one. `auto` means `reread` if the target upserts or the source stores no checkpoint, and otherwise `fail`. If you omit the option, mqb uses `auto`, except in mq-bridge syntax without `drain_end: backlog`.",
       }),
     cursor_safety: z
       .enum(["none", "snapshot", "lag"])
@@ -230,44 +233,46 @@ export const sqlxSchema = z
         ...input,
         default: "snapshot",
         description:
-          "Cursor mode: how to handle a row that is committed after a greater value was read. `snapshot`: deliver rows once no open transaction can add a smaller value. If the server cannot ensure that, as on a replica, the default logs a warning and an explicit `snapshot` is rejected. `lag`: deliver rows after `cursor_lag_ms`. `none`: skip the late row. Unless this is set, a time column also reads its last 30 seconds again if the output upserts, and logs a warning if it does not.",
+          "How a cursor avoids missing a row that is committed late, as when id 7 commits after id 8 was read. `snapshot` holds rows back until no open transaction can add a smaller value. `lag` holds them back for `cursor_lag_ms`. `none` does not wait, and misses late rows. Some servers, such as replicas, cannot support `snapshot`: that is an error if you set it, and otherwise a warning. If you omit the option, a cursor on a time column also rereads its last 30 seconds if the target upserts, and logs a warning if it does not.",
       }),
     cursor_lag_ms: millis.meta({
       ...input,
-      description: "With `cursor_safety: lag`: longer than any transaction that writes to the table, in milliseconds.",
+      description:
+        "How long `cursor_safety: lag` holds rows back. Make it longer than any transaction that writes to the table.",
       examples: [30_000],
     }),
     cursor_wait_ms: millis.meta({
       ...input,
       default: 10_000,
       description:
-        "With `cursor_safety: snapshot`: how long a drain waits for one open transaction, in milliseconds. It then ends without storing a new position. Other routes log a warning and keep waiting.",
+        "How long `cursor_safety: snapshot` waits for one open transaction before it logs a warning. A continuous route then keeps waiting. A run with `--drain` exits with an error if the transaction is known to have written to the table. Otherwise it delivers the rows without advancing its checkpoint, so the next run repeats them.",
     }),
     cursor_id: text.meta({
       ...input,
-      description: "The name of the stored position. Without it every start reads from the beginning.",
+      description:
+        "The name of the cursor's checkpoint. A route, and `mqb copy --resume`, choose one for you. In mq-bridge syntax, a cursor without it starts from the beginning every time.",
     }),
     restart_if_empty: flag.meta({ ...input, default: false, description: RESTART_IF_EMPTY }),
     checkpoint_store: text.meta({
       ...input,
       "x-mqb-store": true,
       description:
-        "The URL of a state store, a path that ends with `.json`, or the name of a table, that stores the position. Default: a table in the same database. `mqb copy --resume` uses its target if that is a SQL or MongoDB database.",
+        "Where to store the cursor's checkpoint: the URL of a state store, a path that ends with `.json`, or the name of a table. By default, a route uses a file under `.mqb/`, and `mqb copy --resume` uses its target if that is a SQL or MongoDB database. Otherwise, and in mq-bridge syntax, the default is a table in the source's database.",
     }),
     polling_interval_ms: millis.meta({
       ...input,
       description:
-        "The delay after a poll without rows, in milliseconds. Default: 100, growing to 1,000 after ten seconds without rows.",
+        "How long to wait after a poll that found no rows. Default: 100, growing to 1,000 after ten seconds without rows.",
     }),
     max_polling_interval_ms: millis.meta({
       ...input,
-      description: "Double the delay after each poll without rows, up to this value.",
+      description: "Double the wait after each poll that finds no rows, up to this limit.",
     }),
     source_metadata: flag.meta({
       ...input,
       default: false,
       description:
-        "Cursor mode: add the metadata `mqb.src.sqlx_table` and `mqb.src.sqlx_cursor`. With `publication`: `mqb.src.postgres_slot`, `_lsn`, `_ordinal`.",
+        "Add metadata that says where each row came from. A cursor adds `mqb.src.sqlx_table` and `mqb.src.sqlx_cursor`. A source with `publication` adds `mqb.src.postgres_slot`, `mqb.src.postgres_lsn` and `mqb.src.postgres_ordinal`.",
     }),
     ...valueOptionSchemas,
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
@@ -286,7 +291,7 @@ export const sqlxSchema = z
       .meta({ default: 0, description: "The number of idle connections to keep open." }),
     acquire_timeout_ms: millis.meta({
       default: 30_000,
-      description: "The timeout for acquiring or opening a pooled connection, or for a SQLite lock.",
+      description: "How long to wait for a connection from the pool, for a new connection, or for a SQLite lock.",
     }),
     response_timeout_ms: responseTimeoutSchema,
     idle_timeout_ms: millis.meta({
@@ -295,27 +300,34 @@ export const sqlxSchema = z
     }),
     max_lifetime_ms: millis.meta({
       default: 1_800_000,
-      description: "Close a connection of this age when it returns to the pool.",
+      description: "Close a connection that is older than this, once it is no longer in use.",
     }),
-    test_before_acquire: flag.meta({ default: false, description: "Test a connection before using it." }),
-    shared: flag.meta({ default: true, description: "Share one pool with all endpoints that have the same settings." }),
+    test_before_acquire: flag.meta({
+      default: false,
+      description: "Test that a pooled connection still works before each use.",
+    }),
+    shared: flag.meta({
+      default: true,
+      description: "Share one connection pool with all sources and targets that have the same settings.",
+    }),
     select_query: text.meta({
       ...input,
       description:
-        "PostgreSQL, queue mode: the statement that fetches rows, instead of the built-in claim. It takes the batch size as `$1` and returns the columns `id` and `payload`.",
+        "Your own statement for fetching rows from a queue table, instead of the built-in one that leases them. It gets the batch size as `$1`, and must return the columns `id` and `payload`. PostgreSQL only.",
     }),
     publication: text.meta({
       ...input,
-      description: "PostgreSQL: read the changes of all tables in this publication, as `postgres_cdc` does.",
+      description: "Read the changes of all tables in this PostgreSQL publication, as a `postgres-cdc` source does.",
     }),
     slot_name: text.meta({
       ...input,
-      description: "With `publication`: the replication slot, one per route. Default: `mq_bridge_slot`.",
+      description:
+        "The replication slot for `publication`. Each route needs its own, and by default gets one that is named after it. In mq-bridge syntax, and in `mqb copy` without `--resume`, the default is `mq_bridge_slot`.",
     }),
     create_publication: flag.meta({
       ...input,
       default: false,
-      description: "With `publication`: create it if it is missing, and add `table` to it.",
+      description: "Create `publication` if it does not exist, and add `table` to it.",
     }),
   })
   .overwrite((config) => ({

@@ -11,11 +11,11 @@ export const valueOptionSchemas = {
   timestamps: z.enum(["text", "rfc3339"]).nullish().meta({
     default: "text",
     description:
-      "PostgreSQL, MySQL and MariaDB: the format of the timestamps that are read. `text`: as the server prints them. `rfc3339`: `2024-01-02T03:04:05.000000Z`, without the `Z` for a type that has no time zone.",
+      "The format of the timestamps that are read from PostgreSQL, MySQL and MariaDB. `text` is the server's own, such as `2024-01-02 03:04:05`. `rfc3339` is `2024-01-02T03:04:05.000000Z`, without the `Z` for a type that has no time zone.",
   }),
   value_format: z.enum(["standard", "mq_bridge"]).nullish().meta({
     description:
-      "`standard`: a value has the same JSON in scans, cursors, lookups and change streams, and a target rejects a number or time that its column would round. `mq_bridge`: values are read and written as in mq-bridge. For example, `char(n)` loses its padding, `bytea` in a change stream is Base64, and the database rounds. Default: `standard` in the short form, and in a route that applies change events or writes them to SQL columns; otherwise `mq_bridge`.",
+      "How database values are converted to and from JSON. With `standard`, a value has the same JSON however it is read, and a target rejects a number or time that its column would round. `mq_bridge` converts as mq-bridge does: for example, `char(n)` loses its padding, `bytea` in a change stream is Base64, and the database rounds. Default: `standard`. In mq-bridge syntax it is `mq_bridge`, unless the route applies change events or writes them to SQL columns.",
   }),
 };
 

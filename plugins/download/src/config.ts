@@ -19,69 +19,88 @@ const downloadOptions = z.strictObject({
     .string()
     .min(1)
     .meta({
-      description: "The URL of a file, or of the first page of an API. Its query is sent as it is written.",
+      description: "The URL of a file, or of the first page of an API. Its query string is sent unchanged.",
       examples: ["https://example.org/items.csv"],
     }),
   format: z.enum(DOWNLOAD_FORMATS).nullish().meta({
     description:
-      "`json` is an array, an object or an API response, and `raw` one payload per line. Default: from the extension, or else the Content-Type. In a URL, write it after `#`.",
+      "The format of the response. `json` reads an array, an object or an API response, and `raw` makes each line a message. By default, the URL's extension decides, or else the `Content-Type`. In a URI, write it after `#`, as in `/report#format=csv`.",
   }),
-  csv: csvConfig.nullish(),
+  csv: csvConfig.nullish().meta({ description: csvConfig.description }),
   custom_headers: z
     .record(headerName, z.string().meta({ secret: true }))
     .nullish()
     .meta({
       description:
-        "Headers of the requests. Like all credentials, they are not sent to another origin after a redirect. In a URL, `headers` is short for it, and `bearer_token=TOKEN` sets `authorization`.",
+        "Headers to add to each request. They can hold credentials, so they are not sent to another origin after a redirect. In a URI, write `headers.NAME=VALUE`, or `bearer_token=TOKEN` to set `authorization`.",
       examples: [{ "x-api-key": "${KEY}" }],
     }),
   records_at: pointerSchema.nullish().meta({
     description:
-      "JSON pointer to the array of records in a response. An empty string makes the whole object one record. Default: the only member, the features of GeoJSON, or the only array of a paged response.",
+      'Where the array of records is in a JSON response, as a JSON pointer. For `{"data":{"users":[…]}}`, write `/data/users`. An empty string makes the whole response one record. By default, mqb finds an array that is the response\'s only field, the only array of a paged response, or the `features` of GeoJSON.',
     examples: ["/data/users"],
   }),
-  page_param: parameter("The parameter for the page number, in the query or a JSON body.", "page"),
-  offset_param: parameter("The parameter for the number of records to skip.", "offset"),
-  cursor_param: parameter("The parameter or GraphQL argument for the cursor of the next page.", "after"),
+  page_param: parameter(
+    "For an API with numbered pages: the name of the parameter that selects the page. It is sent in the query string or in a JSON body.",
+    "page",
+  ),
+  offset_param: parameter(
+    "For an API that pages by offset: the name of the parameter with the number of records to skip.",
+    "offset",
+  ),
+  cursor_param: parameter(
+    "For an API that pages by cursor: the name of the parameter or GraphQL argument that takes the cursor.",
+    "after",
+  ),
   cursor_at: pointerSchema.nullish().meta({
     description:
-      "With `cursor_param`: JSON pointer to the cursor in a response. Default: a header such as `X-Next-Cursor`.",
+      "Where the next page's cursor is in a response, as a JSON pointer. Requires `cursor_param`. By default, the cursor comes from a header such as `X-Next-Cursor`.",
     examples: ["/meta/next"],
   }),
-  cursor_field: parameter("With `cursor_param`: the field of a page's last record that is the cursor.", "id"),
+  cursor_field: parameter(
+    "Take the next page's cursor from this field of the last record. Requires `cursor_param`.",
+    "id",
+  ),
   max_pages: integer(1).nullish().meta({ description: "Stop after this many pages. Default: read all." }),
   method: z
     .string()
     .regex(/^(?:get|post)$/i, { error: "expected GET or POST" })
     .toUpperCase()
     .nullish()
-    .meta({ description: "`GET` or `POST`. Default: POST with `body`, else GET. In a URL, write it after `#`." }),
+    .meta({
+      description:
+        "The request method, `GET` or `POST`. Default: POST if there is a body, otherwise GET. In a URI, write it after `#`.",
+    }),
   body: z.string().nullish().meta({
     description:
-      "The request body: JSON or a form, unless `custom_headers` has a content type. In a URL, write it after `#`.",
+      "The request body. It is sent as JSON or as a form, unless `custom_headers` sets another content type. In a URI, write it after `#`.",
   }),
   body_file: z.string().min(1).nullish().meta({
-    description: "A file with the request body; a `.graphql` file is sent as a GraphQL query.",
+    description: "A file that contains the request body. A `.graphql` file is sent as a GraphQL query.",
   }),
   polling_interval_ms: milliseconds(1).nullish().meta({
-    description: "Download everything again this long after each end. A drain reads it once. Default: read it once.",
+    description:
+      "After each download, wait this long and then download everything again. Without it, or with `--drain`, the URL is read once.",
   }),
   reconnect: field(z.union([z.boolean(), z.literal("auto")]), false, {
     description:
-      "Request a stream of events or lines again when it ends, with `Last-Event-ID`. `--follow` sets it. `auto`, the default of a short route, also accepts a response that is not a stream, and reads it once.",
+      "Reconnect when a stream of events or lines ends, and send `Last-Event-ID` to continue it. `--follow` turns it on. `auto` reconnects to a stream too, but reads any other response once. A route uses `auto` unless it is in mq-bridge syntax.",
   }),
   basic_auth: z
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
     .nullish()
-    .meta({ description: "User and password. They may also be part of `url`." }),
-  oauth2: oauth2Schema.nullish().meta({ description: "OAuth2 client credentials." }),
+    .meta({
+      description:
+        "The user name and password for Basic authentication, as `[USER, PASSWORD]`. You can also write them in `url`.",
+    }),
+  oauth2: oauth2Schema.nullish().meta({ description: "Authenticate with the OAuth2 client credentials grant." }),
   tls: tlsSchema.nullish().meta({ description: "TLS settings for an https URL." }),
   proxy: proxySchema,
   request_timeout_ms: field(milliseconds(1), 60_000, {
-    description: "The longest wait for a response or its next part.",
+    description: "How long to wait for a response to begin, and then for each further part of it.",
   }),
   max_message_bytes: field(integer(1, 1024 ** 3), 64 * 1024 ** 2, {
-    description: "The longest record, and the largest JSON object that contains the records of a page.",
+    description: "The maximum size of a record. It also limits a JSON object that wraps the records of a page.",
   }),
 });
 

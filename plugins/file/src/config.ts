@@ -44,23 +44,24 @@ export const fileConfig = z
         "x-mqb-file": true,
         "x-mqb-template": "required",
         description:
-          "The file, relative to the working directory. A source also accepts a directory (with its subdirectories) or a glob pattern, whose files it reads in name order and then follows; a directory is read once unless it has a position or `delete`. A sink accepts a template. With a trailing slash, a rolling option or `name_by: source_position`, the directory that receives the files.",
+          "The file or folder, relative to the working directory. A source also accepts a pattern such as `logs/*.log`. It reads the files of a pattern, or of a folder and its subfolders, in name order, and a route then follows them. A target accepts a template, such as `out/${payload:country}.csv`. It writes a folder of files if the path ends with `/`, or if you set a `roll_*` or `partition_*` option, `max_open_files` or `name_by: source_position`. In mq-bridge syntax, a folder is read only once unless you set `checkpoint_store` or `delete`.",
         examples: ["/data/orders.jsonl"],
       }),
     mode: z.enum(["consume", "subscribe", "group_subscribe"]).optional().meta({
       "x-mqb-side": "input",
       description:
-        "Source: `consume` (default) reads from the start, `subscribe` reads only newly appended records, and `group_subscribe` resumes at the stored position of `group_id`.",
+        "Where reading starts, as in mq-bridge. `consume` reads from the beginning at every start, `subscribe` reads only records that are appended later, and `group_subscribe` resumes at the checkpoint of `group_id`. If you omit it, a route resumes at its own checkpoint; in mq-bridge syntax, the default is `consume`.",
     }),
     delete: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Source: in a folder or pattern, delete each file once it is acknowledged to its end and has not changed for ten seconds. For a single file with an explicit `mode: consume` or `subscribe`, remove acknowledged records from it; writers must reopen that file for each write.",
+        "Delete each file of a folder or pattern once all its records are acknowledged and it has not changed for ten seconds. For a single file, also set `mode: consume` or `subscribe`: mqb then removes the acknowledged records from the file, so programs that append to it must reopen it for each write.",
       default: false,
     }),
     group_id: z.string().min(1).nullish().meta({
       "x-mqb-side": "input",
-      description: "Source, `group_subscribe`: name of the position, which is stored in `<path>.<group_id>.offset`.",
+      description:
+        "The name of the checkpoint. It is stored in `checkpoint_store`, or else next to the file as `<path>.<group_id>.offset`. A route chooses a name for you. In mq-bridge syntax, it needs `mode: group_subscribe` or `checkpoint_store`.",
     }),
     checkpoint_store: z
       .string()
@@ -70,23 +71,24 @@ export const fileConfig = z
         "x-mqb-side": "input",
         "x-mqb-store": true,
         description:
-          "Source: the state store for the position of `group_id`, instead of a file next to the source. It needs no `mode`, and also follows a directory or a pattern.",
+          "The state store for the checkpoint of `group_id`. It also works for a folder or a pattern, and needs no `mode`. A route without `group_id` uses a file under `.mqb/` by default, except in mq-bridge syntax.",
         examples: ["file:positions.json"],
       }),
     read_from_tail: z.boolean().nullish().meta({
       "x-mqb-side": "input",
-      description: "Source, `group_subscribe`: begin at the end of the file when no position is stored.",
+      description:
+        "If there is no checkpoint yet, start at the end of the file and skip its existing records. It needs a single file, and in mq-bridge syntax also `mode: group_subscribe`.",
       default: false,
     }),
     name_by: z.enum(["auto", "write_time", "source_position"]).default("auto").meta({
       "x-mqb-side": "output",
       description:
-        "Sink: `write_time` (the meaning of `auto`) appends to `path`; `source_position` writes part files named after their records' source positions, so that redelivered records are not written twice.",
+        "How written files are named. `auto` and `write_time` append to `path`. With `source_position`, `path` is a folder, and each file is named after the range of the source that it contains, such as Kafka offsets. Redelivered records are then not written twice.",
     }),
     idempotency: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description:
-        "Sink: deprecated alias of `name_by`; `true` is `source_position` and `false` is `write_time`. `name_by` takes precedence.",
+        "Use `name_by` instead, which takes precedence. `true` means `source_position`, and `false` means `write_time`.",
       deprecated: true,
     }),
     delimiter: delimiterConfig,
@@ -101,31 +103,34 @@ export const fileConfig = z
       .meta({
         "x-mqb-side": "input",
         description:
-          "Source, for raw text: a JavaScript regular expression that matches the first line of each record, so that other lines, such as a stack trace, join the record before them. A record also ends at `max_message_bytes`, at the end of a finished file and after two seconds without input.",
+          "Join several lines of text into one record, such as a log entry with its stack trace. This JavaScript regular expression matches the first line of each record. A record also ends at `max_message_bytes`, at the end of a finished file, and after two seconds without a new line.",
         examples: ["^\\d{4}-\\d\\d-\\d\\d"],
       }),
     single_line_json: z.boolean().nullish().meta({
       "x-mqb-side": "output",
-      description: "Sink with `format: raw`: remove the line breaks from JSON payloads, so that each is one line.",
+      description:
+        "With `format: raw`, remove the line breaks from JSON payloads, so that each takes one line. A path such as `out.jsonl` turns it on.",
       default: false,
     }),
     infer_types: inferTypesConfig,
-    csv: csvConfig.nullish(),
+    csv: csvConfig.nullish().meta({ description: csvConfig.description }),
     schema: parquetSchemaConfig,
     ...rollingFields,
     extension: extensionConfig,
     compression: compressionConfig.meta({ ...compressionConfig.meta(), "x-mqb-suffixes": CODEC_SUFFIX }),
-    encryption: encryptionConfig.nullish().meta({ description: "Encryption of the file at rest." }),
+    encryption: encryptionConfig
+      .nullish()
+      .meta({ description: "Encrypt the file when writing it, and decrypt it when reading." }),
     source_metadata: readFields.source_metadata,
     fsync: z.enum(["off", "batch", "periodic"]).nullish().meta({
       "x-mqb-side": "output",
       description:
-        "Sink: when data is synced to disk: when the operating system decides, before each batch is acknowledged, or every `fsync_interval_ms`.",
+        "When written data is synced to disk. `off` leaves that to the operating system, so a power failure can lose acknowledged messages. `batch` syncs before each batch is acknowledged. `periodic` syncs every `fsync_interval_ms`.",
       default: "off",
     }),
     fsync_interval_ms: z.int().min(1).max(3_600_000).nullish().meta({
       "x-mqb-side": "output",
-      description: "Sink, `fsync: periodic`: milliseconds between two syncs.",
+      description: "The interval between syncs with `fsync: periodic`.",
       default: 1000,
     }),
     max_message_bytes: z
@@ -133,7 +138,11 @@ export const fileConfig = z
       .min(1)
       .max(1024 * 1024 * 1024)
       .default(DEFAULT_MAX_MESSAGE)
-      .meta({ "x-mqb-side": "input", description: "Source: maximum record size in bytes, before decoding." }),
+      .meta({
+        "x-mqb-side": "input",
+        description:
+          "The maximum size of a record in the file, before it is decoded. `on_oversize` decides what happens to a larger one.",
+      }),
     on_oversize: readFields.on_oversize,
   })
   .meta({

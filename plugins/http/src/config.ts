@@ -19,7 +19,7 @@ const options = z.strictObject({
     .min(1, { error: "expected an address" })
     .meta({
       description:
-        "Input: the address to listen on, `host:port`. Output: the URL or `host:port` to send to; its path and query may be a template.",
+        "The address that a source listens on, or the URL that a target sends to. A source takes `host:port`. A target's path and query can contain placeholders, as in `https://api.example/orders/${payload:id}`.",
       "x-mqb-template": "required",
       examples: ["0.0.0.0:8080", "https://api.example/orders"],
       "x-mqb-listens": { side: "input", server: "http", mustDiffer: ["path", "method"] },
@@ -33,63 +33,70 @@ const options = z.strictObject({
       ...input,
     }),
   method: methodName.nullish().meta({
-    description: "Input: the method to serve; others get 405. Default: any. Output: the request method. Default: POST.",
+    description:
+      "The HTTP method that a target sends, or the only one that a source accepts. A target sends POST by default. A source accepts any method by default; if you set one, other requests get 405.",
     examples: ["POST"],
   }),
   tls: tlsSchema.nullish().meta({
     description:
-      "Input: needs cert_file and key_file; with ca_file, clients must present a certificate. Output: files for an https URL.",
+      "TLS settings for HTTPS. A source needs `cert_file` and `key_file`; add `ca_file` to require client certificates. A target needs them only for a private certificate authority or a client certificate.",
   }),
   workers: field(integer(0), 0, {
     description: "Accepted for compatibility with mq-bridge. It has no effect: one thread serves all connections.",
     ...input,
   }),
   message_id_header: field(name, "message-id", {
-    description: "The header that contains the message id: a UUID, hex digits with `0x`, or decimal digits.",
+    description:
+      "The request header to take the message ID from. Its value can be a UUID, a decimal number, or a hexadecimal number that begins with `0x`.",
     ...input,
   }),
   idempotency_key_header: name.nullish().meta({
     description:
-      "Input: a header from which a stable id is derived if the request has no message id. Output: the header to send the id in, which makes it safe to send a request again.",
+      "The header that identifies repeated requests. A target sends the message ID in it, so that the server can recognize a retry. A source derives the message ID from it, unless the request has its own in `message_id_header`.",
     examples: ["idempotency-key"],
   }),
   request_id_header: name.nullish().meta({
-    description: "A header to add to every response, with the request's value for it or else the message id.",
+    description:
+      "Add this header to every response, so that clients can trace their requests. Its value is copied from the request, or is the message ID if the request lacks the header.",
     examples: ["x-request-id"],
     ...input,
   }),
   request_timeout_ms: field(milliseconds(1), 30_000, {
     description:
-      "Input: timeout for receiving the body, and for the route's result. Output: timeout for a request and its response.",
+      "The timeout of a request. A target waits this long for the response. A source waits this long for the request body, and for the route to finish with the message.",
   }),
   internal_buffer_size: field(integer(1), 100, {
-    description: "Number of requests buffered for the route. Further requests wait up to two seconds and then get 503.",
+    description:
+      "The number of requests that can be queued for the route. Further requests wait up to two seconds and then get 503.",
     ...input,
   }),
   fire_and_forget: field(z.boolean(), false, {
-    description: "Respond with 202 before the message is delivered. It is lost if the route fails.",
+    description:
+      "Respond with 202 as soon as a request is received, instead of after its message is delivered. The client then does not retry, so the message is lost if mqb crashes or the route fails.",
     ...input,
   }),
   ignore_probes: field(z.boolean(), false, {
     description:
-      "Respond to GET, HEAD and OPTIONS with 200 instead of making them messages. On in a copy, unless `method` is set or the target is a proxy or replies.",
+      "Respond to GET, HEAD and OPTIONS requests, such as health checks, with 200 instead of turning them into messages. It is turned on automatically unless you set `method` or the target replies, as a proxy does, except in mq-bridge syntax.",
     ...input,
   }),
   decode_forms: field(z.boolean(), false, {
     description:
-      "Convert a URL-encoded or multipart form to a JSON object of strings; a repeated field becomes an array, and a file an object with `filename` and `base64`. On in a copy to a table, a collection, an index, or a JSON, CSV or Parquet file.",
+      'Convert a URL-encoded or multipart form to a JSON object: `a=1&b=2&b=3` becomes `{"a":"1","b":["2","3"]}`. An uploaded file becomes an object with `filename` and `base64`. It is turned on automatically if a step reads fields or the target stores them, as a table or a CSV file does, except in mq-bridge syntax.',
     ...input,
   }),
   pass_through_status: field(z.boolean(), false, {
     description:
-      "Output: every status is a reply, including 404 and 500. On either side: an HTTP input responds to a transient failure with 502 instead of 500.",
+      "Make a target treat every response as a reply, including 404 and 500, as a proxy needs. If it is set on the source or the target, an HTTP source also reports a transient failure with 502 instead of 500.",
   }),
   receive_streamable: field(z.boolean(), false, {
-    description: "Split a body into messages as it arrives: NDJSON lines, server-sent events, or else chunks.",
+    description:
+      "Split a request body into several messages while it arrives. Each NDJSON line or server-sent event becomes one message. For other content types, each received chunk does.",
     ...input,
   }),
   inline_response_fast_path: field(z.boolean(), true, {
-    description: "Omit response headers that merely echo the request. `false` returns all of them.",
+    description:
+      "Omit the response headers that only repeat a header of the request. Set it to `false` to send them back too.",
     ...input,
   }),
   server_protocol: field(z.enum(["auto", "http1_only", "http2_only"]), "auto", {
@@ -100,7 +107,8 @@ const options = z.strictObject({
     .unknown()
     .optional()
     .meta({
-      description: "Receives the items of a response as they arrive, followed by an end marker.",
+      description:
+        "An endpoint that receives a streamed response, one message for each line, event or chunk as it arrives. An empty message with the metadata `http_stream_end: true` marks the end.",
       examples: [{ stream_buffer: { topic: "responses" } }],
       "x-mqb-endpoint": "output",
       ...output,
@@ -110,7 +118,7 @@ const options = z.strictObject({
     .nullish()
     .meta({
       description:
-        "The request body instead of the payload. Values are escaped for JSON if it starts with `{` or `[`, and for a form if it starts with `NAME=`. `${payload:FIELD | json}` inserts a whole JSON value. In a URI, write `&` as `%26`.",
+        "A template for the request body, which is sent instead of the payload. Inserted values are escaped as JSON if the template starts with `{` or `[`, and as form values if it starts with `NAME=`. To insert a whole JSON value, write `${payload:FIELD | json}`. In a URI, write `&` as `%26`.",
       examples: ['{"text":"New order ${payload:id}"}'],
       "x-mqb-template": true,
       ...output,
@@ -120,14 +128,14 @@ const options = z.strictObject({
     .nullish()
     .meta({
       description:
-        "`form` sends a JSON object as a URL-encoded form; the others send several messages in one request. Default: the payload as it is, or `json_array` with `batch_size`. A copy derives it from the content type in `custom_headers`.",
+        "How messages are encoded in the request body. `form` sends a JSON object as a URL-encoded form. `json_array` and `ndjson` send several messages in one request. By default, the payload is sent unchanged, or as `json_array` if you set `batch_size`. A form or NDJSON content type in `custom_headers` also selects that format, except in mq-bridge syntax or after an HTTP source.",
       ...output,
     }),
   batch_size: integer(1)
     .nullish()
     .meta({
       description:
-        "The most messages in one request, which succeed or fail together. A request never spans two batches of the route. Default: 1, or 100 with `json_array` and `ndjson`. In a URI, write it after `#`.",
+        "The maximum number of messages in one request. They succeed or fail together. The route's own `batch_size` also limits a request. Default: 1, or 100 if `body_format` is `json_array` or `ndjson`. In a URI, write it after `#`, as in `/bulk#batch_size=100`.",
       ...output,
     }),
   batch_field: z
@@ -135,13 +143,14 @@ const options = z.strictObject({
     .min(1)
     .nullish()
     .meta({
-      description: "With `json_array`: send an object with the array in this field.",
+      description:
+        'Wrap a `json_array` body in an object, under this field. With `records`, the body is `{"records":[…]}`.',
       examples: ["records"],
       ...output,
     }),
   check_response: field(z.boolean(), false, {
     description:
-      'Reject a message whose 2xx response reports a failure, as Slack does with `"ok":false` and GraphQL with `errors`. On in a copy, unless the responses are used.',
+      'Reject a message whose 2xx response reports a failure, as Slack does with `"ok":false` and GraphQL with `errors`. It is turned on automatically unless the route uses the responses, except in mq-bridge syntax.',
     ...output,
   }),
   batch_concurrency: integer(1)
@@ -149,29 +158,31 @@ const options = z.strictObject({
     .meta({
       default: DEFAULT_BATCH_CONCURRENCY,
       description:
-        "Concurrent requests per batch. With 1, the default for an outbox, the route keeps the order of its messages, also across retries.",
+        "How many requests of a batch are sent at the same time. Set it to 1 to preserve the ordering of messages, also across retries. If the source is an outbox, 1 is the default.",
       ...output,
     }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {
-    description: "TCP keep-alive delay; 0 disables it.",
+    description: "How long a connection is idle before TCP keep-alive probes start. 0 turns them off.",
     ...output,
   }),
   pool_idle_timeout_ms: field(milliseconds(1), 90_000, {
-    description: "Idle timeout of a connection, unless the server requests a shorter one.",
+    description:
+      "Close a connection after it has been idle for this long, or earlier if the server requests a shorter timeout.",
     ...output,
   }),
   compression: field(z.enum(CODEC_NAMES), "none", {
-    description: "Codec of the request bodies; overrides `compression_enabled`.",
+    description: "Compress request bodies with this codec. It overrides `compression_enabled`.",
     ...output,
   }),
   compression_enabled: z.boolean().nullish().meta({
     default: false,
-    description: "Output: gzip for the request bodies. Input: compress responses according to Accept-Encoding.",
+    description:
+      "Compress the bodies that mqb sends. A target compresses requests with gzip. A source compresses responses with a codec from the client's `Accept-Encoding`.",
   }),
-  compression_threshold_bytes: field(integer(0), 1024, { description: "Smaller bodies are not compressed." }),
+  compression_threshold_bytes: field(integer(0), 1024, { description: "Bodies smaller than this are not compressed." }),
   concurrency_limit: field(integer(1), 100, {
     description:
-      "Maximum number of completely received requests in progress. Further requests wait up to two seconds and then get 503.",
+      "The maximum number of requests that are processed at the same time. A request counts once its body has arrived. Further requests wait up to two seconds and then get 503.",
     ...input,
   }),
   header_read_timeout_ms: milliseconds(1)
@@ -182,40 +193,44 @@ const options = z.strictObject({
     }),
   max_body_bytes: integer(1).nullish().meta({
     description:
-      "Maximum body size, also after decompression. Input: larger requests get 413; default: 64 MiB. Output: limits responses; default: 256 MiB.",
+      "The maximum size of a received body, before and after decompression. A source responds to a larger request with 413; its default is 64 MiB. On a target it limits responses, and the default is 256 MiB.",
   }),
   max_buffered_bytes: maxBufferedBytesSchema,
   basic_auth: z
     .tuple([z.string().meta({ secret: true }), z.string().meta({ secret: true })])
     .nullish()
-    .meta({ description: "User and password. Input: clients must send them. Output: they are sent." }),
+    .meta({
+      description:
+        "The user name and password for Basic authentication. A source requires them from its clients, and a target sends them. Write `[USER, PASSWORD]`, or `basic_auth=USER:PASSWORD` in a URI.",
+    }),
   required_headers: z
     .record(name, z.string().min(1).meta({ secret: true }))
     .nullish()
     .meta({
       description:
-        "Headers that clients must send with these values; others get 401. They do not become metadata. In a URI, also `bearer_token=TOKEN` or `headers.NAME=VALUE`.",
+        "Headers that every request must have, with exactly these values. Other requests get 401. The headers do not become metadata. In a URI, write `headers.NAME=VALUE`, or `bearer_token=TOKEN` to require a bearer token.",
       examples: [{ "x-gitlab-token": "${TOKEN}" }],
       ...input,
     }),
   oauth2: oauth2Schema.nullish().meta({
-    description: "OAuth2 client credentials. The token is cached, and renewed before it expires or after a 401.",
+    description:
+      "Authenticate with the OAuth2 client credentials grant. The access token is cached, and renewed before it expires or after a 401.",
     ...output,
   }),
   proxy: proxySchema.meta({ ...proxySchema.meta(), ...output }),
   webhook_signature: signatureSchema.nullish().meta({
     description:
-      "Input: verify request signatures, and respond with 401 if one is invalid. Output: sign requests. In a URI, `hmac_secret`, `hmac_header` and so on are short for its fields.",
+      "Verify webhook signatures on a source, or sign the requests of a target. A request without a valid signature gets 401. In a URI, write its fields as `hmac_secret`, `hmac_scheme`, `hmac_header` and so on.",
   }),
   allow_override: field(z.boolean(), false, {
     description:
-      "Let the sender of a message choose the method, path and query, even if this output configures them or has credentials.",
+      "Let the sender of a message choose the request's method, path and query, through the metadata `http_method`, `http_path` and `http_query`. By default, a sender cannot override what you have configured, and chooses nothing if the target has a path, credentials or `custom_headers`.",
     ...output,
   }),
   trust_metadata: trustMetadataField(),
   allowed_origins: originsSchema.nullish().meta({
     description:
-      "The web pages that may send requests, or `*`; others get 403. Default: any, except on a loopback address, where only the `access-control-allow-origin` of `custom_headers` may.",
+      "The origins of the web pages that may send requests, or `*` for all. Requests from other pages get 403. By default, any page may. On a loopback address such as `127.0.0.1`, the default allows only the origin that `custom_headers` names in `access-control-allow-origin`.",
     examples: [["https://app.example"]],
     ...input,
   }),
@@ -225,7 +240,7 @@ const options = z.strictObject({
     .meta({
       default: {},
       description:
-        "Headers to add to requests or responses. They override metadata of the same name. In the URI of an output, `headers` is short for it, and `bearer_token=TOKEN` sets `authorization`.",
+        "Headers to add to a target's requests or a source's responses. They override metadata of the same name. In a target's URI, write `headers.NAME=VALUE`, or `bearer_token=TOKEN` to set `authorization`.",
       examples: [{ "x-api-key": "${KEY}" }],
     }),
   forward_headers: z
@@ -233,11 +248,11 @@ const options = z.strictObject({
     .nullish()
     .meta({
       description:
-        "Input: the request headers that become metadata. Output: the metadata that becomes request headers. All, none, or these names, in any case and with `*` at the end for a prefix. A list includes credentials such as `authorization` only if it names them exactly, and an output sends those of a listener only then. Default: all. An output with credentials sends, of a sender's headers, only those for content and tracing, and a list adds to that.",
+        "Which request headers a source turns into metadata, or which metadata a target sends as headers. Write `true` for all (the default), `false` for none, or a list of names. Case is ignored, and `x-github-*` matches a prefix. To forward a client's credentials, such as `authorization`, list the exact name on the target. If a target has credentials of its own, its default forwards only the sender's content and tracing headers, and a list adds to those.",
       examples: [["content-type", "x-github-*"]],
     }),
   shared: field(z.boolean(), true, {
-    description: "Share connections with other outputs to the same server.",
+    description: "Share connections with other targets that send to the same server.",
     ...output,
   }),
 });

@@ -21,24 +21,27 @@ export const signatureSchema = z
   .strictObject({
     scheme: z.enum(["github", "stripe", "slack", "standard", "plain"]).nullish().meta({
       description:
-        "The signature format: `github` = X-Hub-Signature-256 over the body, `stripe` = Stripe-Signature over time and body, `slack` = X-Slack-Signature over time and body, `standard` = webhook-signature over id, time and body (standardwebhooks.com), `plain` = the bare HMAC of the body. Default: `plain` with `header`, else `github`; an input then also accepts the `plain` signatures of Shopify, WooCommerce, Gitea, Linear and Typeform, and X-Signature.",
+        "The signature format. `github` signs the body, in `X-Hub-Signature-256`. `stripe` and `slack` sign a timestamp and the body, in `Stripe-Signature` and `X-Slack-Signature`. `standard` (standardwebhooks.com) signs the ID, timestamp and body, in `webhook-signature`. `plain` is the HMAC of the body without a prefix. Default: `plain` if you set `header`, otherwise `github`. If you set neither option, a source also accepts the signatures of Shopify, WooCommerce, Gitea, Linear and Typeform, and a `plain` one in `X-Signature`.",
     }),
     secret: z.union([secret, z.array(secret).min(1)]).meta({
       description:
-        "The shared secret. For rotation, give a list: any of its secrets verifies, and the first one signs.",
+        "The secret that the sender and the receiver share. To rotate it, give a list: a source accepts any of the secrets, and a target signs with the first.",
     }),
-    header: headerName.nullish().meta({ description: "Overrides the scheme's signature header." }),
+    header: headerName
+      .nullish()
+      .meta({ description: "The header that contains the signature, if it is not the scheme's usual one." }),
     algorithm: z.enum(["sha1", "sha256", "sha512"]).nullish().meta({
       default: "sha256",
       description: "The hash function of the HMAC.",
     }),
     encoding: z.enum(["hex", "base64"]).nullish().meta({
-      description: "The encoding of a `plain` or `github` signature. Default: either is accepted, and hex is sent.",
+      description:
+        "The encoding of a `plain` or `github` signature. By default, a source accepts both, and a target sends hex.",
     }),
     tolerance_ms: z.int().min(1).nullish().meta({
       default: 300_000,
       description:
-        "Maximum difference between the signed timestamp and the current time. `github` and `plain` have no timestamp.",
+        "Reject a request whose signed timestamp differs from the current time by more than this. It does not apply to `github` and `plain`, which have no timestamp.",
     }),
   })
   .refine(hasKeys, { path: ["secret"], error: "expected base64 after whsec_" })

@@ -57,11 +57,11 @@ const tokenProvider = z
 
 const oauth2 = z.strictObject({
   token_url: z.url({ protocol: /^https?$/ }).meta({
-    description: "Token endpoint of the identity provider.",
+    description: "The URL at which the identity provider issues access tokens.",
     examples: ["https://login.example.com/oauth2/token"],
   }),
-  client_id: z.string().min(1).meta({ description: "Client id." }),
-  client_secret: z.string().min(1).meta({ secret: true, description: "Client secret." }),
+  client_id: z.string().min(1).meta({ description: "The client ID that the identity provider gave you." }),
+  client_secret: z.string().min(1).meta({ secret: true, description: "The secret of that client." }),
   scope: text.meta({ description: "Scopes to request, separated by spaces." }),
   audience: text.meta({ description: "Audience to request, if the provider requires one." }),
   extensions: z
@@ -119,7 +119,7 @@ export const kafkaSchema = z
   .strictObject({
     url: brokerList.meta({
       description:
-        "Bootstrap brokers, separated by commas. Required unless `brokers` or the option `bootstrap.servers` is set.",
+        "The brokers to connect to first, separated by commas. Required unless you set `brokers` or librdkafka's `bootstrap.servers`.",
       examples: ["k1:9092,k2:9092"],
     }),
     brokers: brokerList.meta({ description: "Alias of `url`." }),
@@ -128,57 +128,58 @@ export const kafkaSchema = z
       .nullish()
       .meta({
         description:
-          "The topic. Default: the route name. An input may list several, and regular expressions that begin with `^`. An output accepts a template.",
+          "The topic to read or write. A source also accepts a list of topics, and regular expressions that begin with `^`, such as `^orders-.*`. A target also accepts a template, such as `orders-${payload:region}`. Default in mq-bridge syntax: the route's name.",
         "x-mqb-template": "required",
         examples: ["orders"],
       }),
     username: text.meta({
-      description: "SASL user name. Implies TLS unless `security.protocol` is set.",
+      description: "The SASL user name. Setting it turns TLS on, unless you also set `security.protocol`.",
     }),
-    password: z.string().nullish().meta({ secret: true, description: "SASL password." }),
+    password: z.string().nullish().meta({ secret: true, description: "The SASL password." }),
     oauth2: oauth2.nullish().meta({
       description:
-        "Authenticate with SASL OAUTHBEARER and the OAuth 2.0 client credentials grant. Implies TLS, like `username`.",
+        "Authenticate with SASL OAUTHBEARER, using the OAuth 2.0 client credentials grant. Setting it turns TLS on, unless you also set `security.protocol`.",
     }),
     token_provider: tokenProvider.nullish().meta({
       advanced: true,
-      description: "TypeScript only: a function that returns the token for SASL OAUTHBEARER.",
+      description:
+        "A function that returns the access token for SASL OAUTHBEARER. It can be set only in TypeScript; in YAML, use `oauth2`.",
     }),
     tls: tlsSchema.nullish().meta({ description: "TLS settings and client certificate." }),
     group_id: text.meta({
       "x-mqb-side": "input",
       description:
-        "Consumer group that shares the partitions and keeps the position. Without it the input reads every partition and commits nothing.",
+        "The consumer group, whose consumers share the partitions and resume at its committed offsets. A route uses `mqb-route-NAME` by default. `mqb copy` without `--resume`, and mq-bridge syntax, have no default group: they read every partition and commit nothing.",
       examples: ["billing"],
     }),
     start_from: startPosition.nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Where to start in a partition without a committed offset: `earliest`, `latest`, an ISO 8601 time or milliseconds since the epoch; in a copy also an age such as `1h`. Without a group, `-N` starts at the newest N records of all partitions together. Default: `earliest` with a `group_id`, in a drain or in a copy, otherwise `latest`.",
+        "Where to start reading a partition that has no committed offset. Write `earliest`, `latest`, an ISO 8601 time, milliseconds since the epoch, or an age such as `1h` (not in mq-bridge syntax). Without a group, `-5` starts at the newest five records of the whole topic. Default: `earliest`, but `latest` in mq-bridge syntax without `group_id` or `--drain`.",
       examples: ["2026-01-31T12:00:00Z", -5],
     }),
     until: endTime.nullish().meta({
       "x-mqb-side": "input",
       description:
-        "End each partition before its first record at or after this ISO 8601 time, or milliseconds since the epoch. Requires `peek` and a drain, which are the defaults of a copy with it.",
+        "Stop reading each partition before its first record at or after this time. Write an ISO 8601 time or milliseconds since the epoch. It requires `peek` and `--drain`, which `mqb copy` without a group sets for you.",
       examples: ["2026-01-31T13:00:00Z"],
     }),
     offset: z.int().min(-MAX_NEWEST).nullish().meta({
       "x-mqb-type-hint": "for the beginning or the end, set start_from to earliest or latest",
       "x-mqb-side": "input",
       description:
-        "Instead of `start_from`: start at this offset in each partition without a committed one. `-N` is the same as `start_from: -N`.",
+        "Start at this offset in each partition that has no committed offset. Use it instead of `start_from`. A negative number counts from the end: `-5` is the same as `start_from: -5`.",
     }),
     partition: partitionNumber.nullish().meta({
       "x-mqb-template": "required",
       description:
-        "Input: read only this partition; requires `peek`. Output: write to this partition; may be a template.",
+        "The one partition to read or write. A source also needs `peek`, because a group assigns its own partitions. A target accepts a template, such as `${payload:shard}`.",
     }),
     peek: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       default: false,
       description:
-        "Read every partition without joining a group or committing. With `group_id`, start at that group's offsets. The default of a copy without a group.",
+        "Read without joining a group or committing offsets, so that other consumers are not affected. With `group_id`, reading starts at that group's offsets. `mqb copy` turns it on unless you set `group_id` or `--resume`.",
     }),
     key_field: z
       .string()
@@ -187,49 +188,53 @@ export const kafkaSchema = z
       .meta({
         "x-mqb-side": "input",
         description:
-          "Read records as changes of rows: a JSON value upserts the row with the record's key, and a tombstone deletes it. Names the field that holds the key, or all fields of a key that is a JSON object, separated by commas. A value that lacks them gets them.",
+          "Treat each record as a change to the row whose key is in this field. A JSON value upserts the row, and a tombstone deletes it, as in a compacted topic. If the value lacks the field, mqb fills it from the record's key. For a key that is a JSON object, list all its fields, separated by commas.",
         examples: ["id", "tenant,id"],
       }),
     source_metadata: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       default: false,
       description:
-        "Add the source position as `mqb.src.kafka_topic`, `_partition`, `_offset`, and as `mqb.kafka.topic`, `.partition`, `.offset`, which outputs also write.",
+        "Add each record's topic, partition and offset as the metadata `mqb.src.kafka_topic`, `mqb.src.kafka_partition` and `mqb.src.kafka_offset`. They are also added as `mqb.kafka.topic`, `mqb.kafka.partition` and `mqb.kafka.offset`, which a target writes like other metadata.",
     }),
     delayed_ack: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: false,
-      description: "Acknowledge without waiting for the brokers. Faster, but rejected messages are lost.",
+      description:
+        "Acknowledge each message without waiting for the brokers to confirm it. This is faster, but a message that they reject is lost.",
     }),
     producer_options: optionList.meta({
       "x-mqb-side": "output",
-      description: "librdkafka options as `[name, value]` pairs.",
+      description:
+        "Producer settings with librdkafka's names, as `[name, value]` pairs. In a URI, write each as a parameter: `?compression.type=zstd`.",
       examples: [[["compression.type", "zstd"]]],
     }),
     consumer_options: optionList.meta({
       "x-mqb-side": "input",
-      description: "librdkafka options as `[name, value]` pairs.",
+      description:
+        "Consumer settings with librdkafka's names, as `[name, value]` pairs. In a URI, write each as a parameter: `?session.timeout.ms=10000`.",
       examples: [[["auto.offset.reset", "latest"]]],
     }),
     shared: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
-      description: "Outputs with the same connection settings use one producer.",
+      description: "Share one producer with other targets that have the same connection settings.",
     }),
     partitions: z.int().min(1).max(100_000).nullish().meta({
       "x-mqb-side": "output",
       default: DEFAULT_PARTITIONS,
       description:
-        "Partitions of a topic that the output creates. A copy without a key creates one, or as many as its source topic has.",
+        "The number of partitions, if mqb creates the topic. If you omit it, a topic that is copied from Kafka gets as many as its source. Any other gets one, which preserves ordering, unless you set `key`, `partition_key` or `partition`. In mq-bridge syntax, the default is always 6.",
     }),
     replication_factor: z.int().min(1).max(32_767).nullish().meta({
       "x-mqb-side": "output",
-      description: "Replicas of a topic that the output creates. Default: the broker's `default.replication.factor`.",
+      description:
+        "The number of replicas, if mqb creates the topic. Default: the broker's `default.replication.factor`.",
     }),
     retention_ms: z.int().min(-1).nullish().meta({
       "x-mqb-side": "output",
       description:
-        "`retention.ms` of a topic that the output creates; -1 is unlimited. Default: the broker's; -1 in a copy that restores a `file:` or sets `timestamp`, because old records would expire at once.",
+        "How long records are retained, if mqb creates the topic; -1 is unlimited. Default: the broker's setting. If you restore a `file:` backup or set `timestamp`, old records could expire at once, so the default is -1, except in mq-bridge syntax.",
     }),
     create_topic: z.boolean().nullish().meta({
       "x-mqb-side": "output",
@@ -240,21 +245,21 @@ export const kafkaSchema = z
       "x-mqb-side": "output",
       "x-mqb-template": "required",
       description:
-        "The record's key: the name of a metadata entry or top-level payload field, or a template. Default: the key of a record read from Kafka, the primary key of a change event, or the message id.",
+        "Where to take the record's key from: the name of a metadata entry or top-level payload field, or a template. A message that lacks the named value is written as if it had no key, with a warning. One that lacks a template's value is rejected. By default, a record from Kafka keeps its key, a change event gets its primary key, and `id_key` decides for other messages.",
       examples: ["customer_id", "${payload:customer.id}"],
     }),
     key: text.meta({
       "x-mqb-side": "output",
       "x-mqb-template": "required",
       description:
-        "The record's key: a payload field or a template. Unlike with `partition_key`, a message without that field fails.",
+        "The payload field or template that becomes the record's key. Records with the same key go to the same partition, which preserves their ordering. A message that lacks the field is rejected.",
       examples: ["customer.id", "${payload:region}-${payload:id}"],
     }),
     value: text.meta({
       "x-mqb-side": "output",
       "x-mqb-template": "required",
       description:
-        "The record's value instead of the whole payload: a payload field or a template. A null is a tombstone.",
+        "The payload field or template that becomes the record's value. If it is null, the record is a tombstone. Default: the whole payload.",
       examples: ["${payload:value}"],
     }),
     tombstone: z.boolean().nullish().meta({
@@ -263,37 +268,37 @@ export const kafkaSchema = z
       description: "Write each message as a tombstone, which deletes its `key` from a compacted topic.",
     }),
     timestamp: messageField(
-      "The record's timestamp: milliseconds since the epoch, or an ISO 8601 time, by default in UTC.",
+      "The record's timestamp, as milliseconds since the epoch or an ISO 8601 time. A time without a zone is read as UTC.",
     ),
     headers: headersField("Headers"),
     partitioner: z.enum(PARTITIONERS).nullish().meta({
       "x-mqb-side": "output",
       description:
-        "How a key selects its partition, by librdkafka's name. `murmur2_random` matches Java clients. Default: `murmur2_random` with `key`, in a copy and in a short route; otherwise `consistent_random`.",
+        "The algorithm that maps a key to a partition, named as in librdkafka. The default, `murmur2_random`, chooses the same partition as Java clients. In mq-bridge syntax without `key`, the default is `consistent_random`.",
     }),
     preserve_partition: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: false,
       description:
-        "Write a record of the kafka input to the partition with the same number, if both topics have as many. The default of a copy between topics.",
+        "Write each record from a Kafka source to the partition with the same number, if both topics have equally many partitions. It is turned on automatically unless you choose a key, partition or partitioner, except in mq-bridge syntax.",
     }),
     copy_topic_config: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: false,
       description:
-        "Create a missing topic with the partition count and the settings of the kafka input's topic. The default of a copy between topics.",
+        "If mqb creates the topic, give it the partition count and settings of the source's topic. It is turned on automatically for a Kafka source, except in mq-bridge syntax.",
     }),
     id_key: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
       description:
-        "Use the message id as the key of a message that has none. With `false`, as in a copy, it has no key.",
+        "If a message has no key, use its message ID as the record's key. With `false`, such a record has no key. It is turned off automatically, except in mq-bridge syntax.",
     }),
     id_header: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       default: true,
       description:
-        "Add the header `mq_bridge.message_id`. With `false`, as in a copy between topics, only a record that had it keeps it.",
+        "Write the message ID to the header `mq_bridge.message_id`. With `false`, a record has that header only if it arrived with it. It is turned off automatically for a Kafka source, except in mq-bridge syntax.",
     }),
     preserve_timestamp: z.boolean().nullish().meta({
       "x-mqb-side": "output",
@@ -303,7 +308,7 @@ export const kafkaSchema = z
     transactional_id: text.meta({
       "x-mqb-side": "output",
       description:
-        "Write records and the offsets of the kafka input in one transaction, so that each message takes effect once. Must be unique to each running instance.",
+        "Write the records and commit the Kafka source's offsets in one transaction with this ID. A `read_committed` consumer then sees each message exactly once. Each running instance needs its own ID.",
       examples: ["orders-to-billing-1"],
     }),
   })

@@ -25,13 +25,14 @@ import { formatParamsOf } from "../folder-format.ts";
 export const readFields = {
   infer_format: z.boolean().nullish().meta({
     "x-mqb-side": "input",
-    description: "Source: take `format` and `compression` from the extension of each file, as for a bare path.",
+    description:
+      "Choose `format` and `compression` for each file by its extension, such as `.csv.gz`. A folder that you write as a plain path, such as `exports/`, turns it on.",
     default: false,
   }),
   hive_partitioning: z.boolean().nullish().meta({
     "x-mqb-side": "input",
     description:
-      "Source, for a folder or a pattern: add each `name=value` folder of a file as a field of its records. `mqb copy` and short routes set it.",
+      "Turn folder names into fields: the records in `country=DE/a.csv` get the field `country` with the value `DE`. It applies when you read a folder or a pattern. It is turned on automatically, except in mq-bridge syntax.",
     default: false,
   }),
   records_at: z
@@ -41,19 +42,19 @@ export const readFields = {
     .meta({
       "x-mqb-side": "input",
       description:
-        "Source, for JSON: a pointer to the array of records in an object that wraps them (`/users/*` for the values of an object, with their keys as `_key`), or `auto`, as in `mqb copy`, for an array that is the only member or the features of GeoJSON. With an empty string, each object is one record.",
+        'Where the array of records is in a JSON file, as a JSON pointer. For `{"data":{"users":[…]}}`, write `/data/users`. `/users/*` reads the values of an object instead, and adds each key as the field `_key`. `auto` finds an array that is the object\'s only field, or the `features` of GeoJSON, and is the usual default for a path such as `users.json`. With an empty string, each top-level object is one record.',
       default: "",
       examples: ["/data/users"],
     }),
   source_metadata: z.boolean().nullish().meta({
     "x-mqb-side": "input",
-    description: "Source: add each message's position as the metadata `mqb.src.file_path` and `mqb.src.file_record`.",
+    description: "Add each record's file and number as the metadata `mqb.src.file_path` and `mqb.src.file_record`.",
     default: false,
   }),
   on_oversize: z.enum(["fail", "skip"]).default("fail").meta({
     "x-mqb-side": "input",
     description:
-      "Source: action for an oversized record: fail the route with its offset, or skip it and log its size. `csv` only supports failing.",
+      "What to do with a record that is larger than `max_message_bytes`. `fail` stops the route with an error that gives its offset. `skip` omits the record and logs its size, and is not available for CSV.",
   }),
 };
 

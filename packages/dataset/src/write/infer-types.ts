@@ -19,7 +19,7 @@ const TYPED_FORMATS = ["raw", "payload", "json_array", "parquet"];
 export const inferTypesConfig = z.boolean().nullish().meta({
   "x-mqb-side": "output",
   description:
-    "Sink: write typed values instead of strings. JSON gets the inferred types of CSV cells. Parquet also gets the column types of the source, and dates and times for ISO 8601 strings; `mqb copy` and short routes set it for Parquet.",
+    "Write typed values instead of strings. In JSON, the CSV cell `42` becomes a number, and `true` a boolean. Parquet also gets the source's column types, and stores ISO 8601 strings as dates and times. It is turned on automatically for Parquet, except in mq-bridge syntax.",
   default: false,
 });
 

@@ -30,25 +30,30 @@ export const rollingFields = {
   roll_bytes: integer(1, 64 * 1024 ** 3)
     .nullish()
     .meta(
-      output("Rolling files: the open files are completed when one has this size.", { default: DEFAULT_ROLL_BYTES }),
+      output("When writing a folder, finish all open files and start new ones once a file reaches this size.", {
+        default: DEFAULT_ROLL_BYTES,
+      }),
     ),
   roll_rows: integer(1)
     .nullish()
-    .meta(output("Rolling files: the open files are completed when one has this many records.")),
+    .meta(output("When writing a folder, finish all open files and start new ones once a file has this many records.")),
   roll_interval_ms: milliseconds(1)
     .nullish()
     .meta(
       output(
-        "Rolling files: the open files are completed when the first has this age, and their messages are then acknowledged. A drain of a bounded input has no age limit by default.",
+        "When writing a folder, finish all open files and start new ones once the oldest has been open for this long. Messages are acknowledged only when their file is finished. By default, there is no time limit in a run with `--drain` whose source has an end, such as a file or table.",
         { default: DEFAULT_ROLL_INTERVAL_MS },
       ),
     ),
   max_open_files: integer(1, 10_000)
     .nullish()
     .meta(
-      output("Rolling files: the open files are completed before they would exceed this number.", {
-        default: DEFAULT_MAX_OPEN_FILES,
-      }),
+      output(
+        "When writing a folder, the maximum number of open files, such as one for each `partition_by` value. If another is needed, all open files are finished first.",
+        {
+          default: DEFAULT_MAX_OPEN_FILES,
+        },
+      ),
     ),
   partition_by: z
     .union([
@@ -58,7 +63,7 @@ export const rollingFields = {
     .nullish()
     .meta(
       output(
-        "Hive folders (`NAME=value/`), as a list or separated by commas. Each is a payload field, `NAME=path.to.field` or `NAME=TEMPLATE`.",
+        "Sort records into Hive-style folders by these payload fields: `country` writes to folders such as `country=DE/`. Give a list, or separate the fields with commas. To choose the folder's name, write `NAME=path.to.field` or `NAME=TEMPLATE`.",
         { examples: ["country,city"], "x-mqb-template": true },
       ),
     ),
@@ -68,14 +73,14 @@ export const rollingFields = {
     .nullish()
     .meta(
       output(
-        "A payload field or a template with the record's time, as ISO 8601 or a Unix time. Its UTC date becomes the folder `dt=YYYY-MM-DD/`.",
+        "Sort records into folders such as `dt=2026-01-31/` by the UTC date in this payload field or template. Its value must be an ISO 8601 or Unix time.",
         { examples: ["created_at", "${metadata:mqb.kafka.timestamp}"], "x-mqb-template": true },
       ),
     ),
   partition_granularity: z
     .enum(["day", "hour"])
     .nullish()
-    .meta(output("`hour` adds a folder for the hour below the date.", { default: "day" })),
+    .meta(output("Whether the date folders are per `day`, or have a subfolder for each `hour`.", { default: "day" })),
 };
 
 export const extensionConfig = z
@@ -85,7 +90,7 @@ export const extensionConfig = z
   .nullish()
   .meta(
     output(
-      "Another extension for the files in a folder than the one that follows from `format`, `compression` and `encryption`.",
+      "The extension of the files that are written to a folder. By default it follows from `format`, `compression` and `encryption`, as in `.jsonl.gz`.",
     ),
   );
 

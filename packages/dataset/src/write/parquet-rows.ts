@@ -50,7 +50,7 @@ export const parquetSchemaConfig = z
   .meta({
     "x-mqb-side": "output",
     description:
-      "With `format: parquet`, the types of some or all fields: `boolean`, `int8` to `int64`, `uint8` to `uint64`, `float32`, `double`, `decimal(P,S)`, `string`, `binary`, `uuid`, `date`, `time`, `timestamp`, `local_timestamp`, `json`, `list<TYPE>`, or a map for a struct. Strings are converted. Other fields follow their JSON values, or `infer_types`.",
+      "The Parquet column types of some or all fields. The types are `boolean`, `int8` to `int64`, `uint8` to `uint64`, `float32`, `double`, `decimal(P,S)`, `string`, `binary`, `uuid`, `date`, `time`, `timestamp`, `local_timestamp`, `json` and `list<TYPE>`. For a struct, write a map of its fields. String values are converted to the column's type. A field that you omit gets its type from its JSON values, or from `infer_types`.",
     examples: [{ at: "timestamp", price: "decimal(10,2)", "address.zip": "string" }],
   });
 

@@ -4,6 +4,7 @@ import { checkTls, type TlsConfig } from "../config.ts";
 
 const secret = (description: string) => z.string().meta({ secret: true, description });
 const text = (description: string) => z.string().min(1).meta({ description });
+const optionalText = (description: string) => z.string().min(1).nullish().meta({ description });
 const httpUrl = (description: string) =>
   z.url({ protocol: /^https?$/, error: "expected an http:// or https:// URL" }).meta({ description });
 
@@ -19,20 +20,20 @@ export const proxySchema = z
   .nullish()
   .meta({
     description:
-      "Proxy URL, or `none` to connect directly. Default: `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`, unless `NO_PROXY` matches.",
+      "The URL of a proxy, or `none` to connect directly. Default: the environment variable `HTTP_PROXY`, `HTTPS_PROXY` or `ALL_PROXY`, unless `NO_PROXY` lists the host.",
     examples: ["http://proxy.internal:3128"],
   });
 
 /** The OAuth2 client credentials grant (RFC 6749, section 4.4). */
 export const oauth2Schema = z.strictObject({
-  token_url: httpUrl("URL of the token endpoint."),
-  client_id: text("Client ID."),
-  client_secret: secret("Client secret."),
-  scope: text("Space-separated scopes.").nullish(),
-  audience: text("The `audience` parameter, which some providers require.").nullish(),
+  token_url: httpUrl("The URL at which the identity provider issues access tokens."),
+  client_id: text("The client ID that the identity provider gave you."),
+  client_secret: secret("The secret of that client."),
+  scope: optionalText("The scopes to request, separated by spaces."),
+  audience: optionalText("The audience to request, if the provider requires one."),
   client_auth: z.enum(["body", "basic"]).nullish().meta({
     default: "body",
-    description: "Send the client credentials in the form body or as Basic authentication.",
+    description: "How the client ID and secret are sent: in the form `body`, or with `basic` authentication.",
   }),
 });
 

@@ -45,7 +45,7 @@ const TEMPLATE = { "x-mqb-side": "output", "x-mqb-template": "required" } as con
  * @param description One or more sentences for `mqb describe`.
  */
 export function messageField(description: string) {
-  return scalar.nullish().meta({ ...TEMPLATE, description: `${description} A constant or a template.` });
+  return scalar.nullish().meta({ ...TEMPLATE, description: `${description} Write a constant or a template.` });
 }
 
 /**
@@ -62,7 +62,7 @@ export function headersField(what: string) {
     .nullish()
     .meta({
       ...TEMPLATE,
-      description: `${what} to set on each message, by name. A value is a constant or a template.`,
+      description: `${what} to set on each message. Each value is a constant or a template.`,
       examples: [{ tenant: "${payload:tenant}" }],
     });
 }

@@ -8,7 +8,7 @@ import { changeErrors } from "../errors.ts";
 
 /** The description of the option `empty_target_on_recopy`. */
 export const EMPTY_TARGET_ON_RECOPY =
-  "When a mirror must copy a table or collection again, first delete everything in its search index, ClickHouse table or MongoDB collection, including the data of other writers. Otherwise the route stops there. SQL targets do not need it.";
+  "Allow a mirror to empty its target when it must copy a table or collection again. This deletes everything in the search index, ClickHouse table or MongoDB collection, including data that others wrote. Without it, the route stops with an error at that point. SQL targets do not need it.";
 
 /**
  * Call it before the truncate event of a repeated copy.

@@ -12,7 +12,7 @@ const CHECKED = sessionKey("target checked for rows");
 
 /** The description of the option `restart_if_empty`, which `cursorSource` implements. */
 export const RESTART_IF_EMPTY =
-  "At startup, discard the stored position if the output's table or collection is missing or has no rows. `mqb copy --resume` sets it unless `cursor_id` is set.";
+  "If the target's table or collection is missing or empty at startup, discard the checkpoint and read everything again. `mqb copy --resume` turns it on unless you set `cursor_id`.";
 
 const EMPTINESS = routeKey<Declaration>("@mqb/sdk emptiness", () => ({}));
 

@@ -20,7 +20,7 @@ export const cdcSchema = z
       .nullish()
       .meta({
         description:
-          "The publication to read (case-sensitive). Required unless `tables` is set. A mirror never changes it, and needs only `REPLICATION` and `SELECT`.",
+          "The publication whose changes are read. Its name is case-sensitive. Required unless you set `tables`. A mirror never alters this publication, so its user needs only `REPLICATION` and `SELECT`.",
         examples: ["orders_pub"],
       }),
     tables: z
@@ -28,18 +28,19 @@ export const cdcSchema = z
       .nullish()
       .meta({
         description:
-          "The tables to read, as a list or separated by commas: `name` or `schema.name`, where `*` matches any characters and a leading `!` excludes. With `publication`, they select among its tables. Otherwise mqb creates and maintains the publications for them, named after the slot.",
+          "The tables to read, as a list or separated by commas. Write `name` or `schema.name`; `*` matches any characters, and a leading `!` excludes. With `publication`, this selects among its tables. Without it, mqb creates and maintains its own publications, named after the slot.",
         examples: [["public.*", "!public.sessions"]],
       }),
     consume: z.enum(CONSUME_MODES).nullish().meta({
       description:
-        "`capture_new` (the default without `tables`): changes from the slot's position. `capture_all`: the existing rows, then changes; after an interruption, a change can repeat a row that was already delivered. `snapshot`: the existing rows only. `mirror` (the default with `tables`): like `capture_all`, but new tables are copied too, and an interrupted or altered table is copied again after a truncate event.",
+        "Whether to read the existing rows, their changes, or both. `snapshot` reads only the existing rows, and `capture_new` only the changes that the slot has retained. `capture_all` reads the rows and then their changes; after an interruption, a row can arrive both as a row and as a change. `mirror` also reads both, picks up new tables, and copies an interrupted or altered table again after a truncate event. Default: `mirror` with `tables`, otherwise `capture_new`.",
     }),
     refresh_interval_ms: captureOptions.refresh_interval_ms,
     empty_target_on_recopy: captureOptions.empty_target_on_recopy,
     source_metadata: flag.meta({
       default: false,
-      description: "Add each message's position as `mqb.src.postgres_slot`, `_lsn` and `_ordinal`.",
+      description:
+        "Add metadata that says where in the log each change came from: `mqb.src.postgres_slot`, `mqb.src.postgres_lsn` and `mqb.src.postgres_ordinal`.",
     }),
     slot_name: z
       .string()
@@ -48,12 +49,12 @@ export const cdcSchema = z
       .meta({
         default: "mq_bridge_slot",
         description:
-          "The replication slot, which stores the position. Each route needs its own. Required for a mirror and with `tables`; `mqb copy` derives it from the source and target.",
+          "The replication slot, in which the server records how far the route has read. Each route needs its own, and by default gets one that is named after it. With `tables` or `--resume`, `mqb copy` derives a name from its source and target. In mq-bridge syntax, you must set it for a mirror and with `tables`.",
       }),
     create_slot: flag.meta({
       default: true,
       description:
-        "Create the slot if it is missing. Set it to `false` in production, so that a slot lost in a failover is an error even without a `checkpoint_store`.",
+        "Create the slot if it does not exist. Set it to `false` in production: a slot that was lost in a failover is then an error even without a `checkpoint_store`, instead of a gap in the changes.",
     }),
     create_publication: flag.meta({
       default: false,
@@ -64,7 +65,7 @@ export const cdcSchema = z
       .nullish()
       .meta({
         description:
-          "The tables for `create_publication`, as `name` or `schema.name`. Default: all tables. Tables are never removed from the publication.",
+          "The tables that `create_publication` publishes, as `name` or `schema.name`. Removing a table from this list does not remove it from the publication. Default: all tables.",
         examples: [["orders", "shop.customers"]],
       }),
     temporary_slot: flag.meta({
@@ -72,18 +73,18 @@ export const cdcSchema = z
       description: "Drop the slot when the route stops. Changes made while it is stopped are not captured.",
     }),
     cursor_id: text.nullish().meta({
-      description: "The name of the position in `checkpoint_store`. Default: the slot name.",
+      description: "The name of the checkpoint in `checkpoint_store`. Default: the slot's name.",
     }),
     checkpoint_store: text.nullish().meta({
       description:
-        "A path or state store URL for the snapshot progress and a copy of the position, which survives a server crash that resets the slot to an older position. Required for a mirror; `mqb copy` uses its target if that can store it.",
+        "Where to store the checkpoint, as a path or the URL of a state store. It records the progress of a snapshot and how far the log was read, because a server crash can move the slot back. A mirror needs one. By default, a route uses a file under `.mqb/`, and `mqb copy` with `tables` uses its target if that can store checkpoints. There is no default in mq-bridge syntax.",
       examples: ["file:///var/lib/mqb/orders.json"],
       "x-mqb-store": true,
     }),
     status_interval_ms: z.int().min(1).max(2_147_483_647).nullish().meta({
       default: 10_000,
       description:
-        "The maximum interval between status updates to the server. The connection times out after three intervals without a response (at least one second). If unset, the timeout is at least the server's `wal_sender_timeout`, or 60 s if that is 0.",
+        "The maximum interval between status updates to the server. The connection times out if the server does not respond for three intervals, and for at least one second. If you omit the option, mqb also waits for at least the server's `wal_sender_timeout`, or 60 seconds if that is 0.",
     }),
     response_timeout_ms: responseTimeoutSchema,
     tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
@@ -92,7 +93,7 @@ export const cdcSchema = z
     old_values: flag.meta({
       default: false,
       description:
-        "Add the row before an update or delete as the metadata `mqb.change.old_row`. PostgreSQL logs it only for tables with `REPLICA IDENTITY FULL`, which each partition needs too; the events of other tables lack the entry, and mqb names those tables at startup.",
+        "Add the row as it was before an update or delete, as the metadata `mqb.change.old_row`. The table, and each of its partitions, needs `REPLICA IDENTITY FULL`. Events of other tables lack this metadata, and mqb lists those tables at startup.",
     }),
     split_key_change: flag.meta({
       default: false,
