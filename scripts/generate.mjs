@@ -102,8 +102,8 @@ async function reference(outputs, plugins, configuration) {
   ]);
   for (const [page, text] of pages) outputs.file(`docs/reference/${page}`, text);
   for (const file of markdownFiles("docs/reference")) {
-    const isHandWritten = basename(file) === "api.md";
-    if (!isHandWritten && !pages.has(basename(file))) outputs.remove(file);
+    const isGenerated = read(file)?.startsWith("<!-- Generated");
+    if (isGenerated && !pages.has(basename(file))) outputs.remove(file);
   }
 }
 

@@ -12,6 +12,7 @@ import { createShell, recipe, type Shell } from "./shell.ts";
 
 const rest = recipe("connectors/download");
 const httpCommand = recipe("connectors/http");
+const detailsCommand = recipe("reference/http-details");
 const TOKEN = "t0ken-of-the-test";
 const SECRET = "s3cret-of-the-test";
 const read = ({ dir }: Shell, name: string): string => readFileSync(join(dir.path, name), "utf8");
@@ -125,7 +126,8 @@ describe("the requests to a target", () => {
     await using api = await httpStub(({ path }) => ({ json: path === "/score" ? { ok: false, error: "low" } : {} }));
     const shell = await createShell({ API: api.url });
     writeFileSync(join(shell.dir.path, "orders.jsonl"), LINES);
-    await Promise.all(["/bulk", "/chat", "/form", "/score"].map((path) => shell.succeed(httpCommand(path))));
+    const commands = [httpCommand("/bulk"), httpCommand("/chat"), detailsCommand("/form"), httpCommand("/score")];
+    await Promise.all(commands.map((command) => shell.succeed(command)));
     const bodies = (path: string) =>
       api.requests.flatMap((request) => (request.path === path ? request.text : [])).sort();
     expect(bodies("/bulk")).toEqual([JSON.stringify(ROWS)]);
@@ -205,9 +207,9 @@ describe("a listener", () => {
   const now = Math.floor(Date.now() / 1000);
 
   /** Starts a command of the recipe on a free port, and returns a function that posts `body`. */
-  async function listen(shell: Shell, text: string) {
+  async function listen(shell: Shell, text: string, commandWith = httpCommand) {
     const port = await freePort();
-    const command = httpCommand(text).replace("8080", String(port));
+    const command = commandWith(text).replace("8080", String(port));
     const started = shell.start(command);
     const url = `http://127.0.0.1:${port}${/:\d+(\/\w+)/.exec(command)![1]}`;
     await eventually(
@@ -269,7 +271,7 @@ describe("a listener", () => {
   });
 
   it("listens on another address with listen=true", async () => {
-    const { started, post } = await listen(await createShell(), "listen=true");
+    const { started, post } = await listen(await createShell(), "listen=true", detailsCommand);
     expect(await post()).toBe(202);
     await expect.poll(() => started.stdout).toContain("opened");
   });

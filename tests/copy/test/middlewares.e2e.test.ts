@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { createShell, recipe, type Shell } from "./shell.ts";
 
 const editing = recipe("routes/steps/transform");
-const failures = recipe("routes/failures");
+const failures = recipe("reference/failure-details");
 const dlq = recipe("routes/steps/dlq");
 const steps = recipe("routes/steps/README");
 

@@ -217,6 +217,30 @@ it("queues each signed webhook once", async () => {
   });
 });
 
+it("posts queued invoices, and retries those that fail", async () => {
+  const invoice = (id: number) => JSON.stringify({ id });
+  const statuses: Record<string, number[]> = {
+    [invoice(1)]: [500, 500, 500, 500],
+    [invoice(2)]: [500, 500, 500, 500, 500],
+    [invoice(3)]: [400],
+  };
+  const api = await httpApi(({ text }) => ({ status: statuses[text]?.shift() ?? 200 }));
+  const { prefix, run, rejected } = await setUp("Queue to an API, with retries", { API: api.url, TOKEN });
+  const queues = await rabbitQueues(prefix, ["invoices"]);
+  const read = () => ({ requests: api.accepted, rejected: rejected().toSorted() });
+  const outputFor = (ids: number[]) => ({
+    requests: ids.map((id) => `POST /invoices ${invoice(id)}`),
+    rejected: [2, 3].map(invoice),
+  });
+
+  await queues.publish("invoices", [1, 2, 3].map(invoice));
+  await run({ read, expected: outputFor([1]) });
+
+  await queues.publish("invoices", [invoice(4)]);
+  await run({ read, expected: outputFor([1, 4]) });
+  expect(await queues.read("invoices")).toEqual([]);
+});
+
 it("sends new rows to an API that limits the rate", async () => {
   const statuses: Record<string, number[]> = { "/contacts/1": [429], "/contacts/2": [422] };
   const api = await httpApi(({ path, headers }) => {
