@@ -171,12 +171,12 @@ describe("a run", () => {
   const unreachable =
     "a:\n  startup_timeout_ms: 200\n  reconnect_interval_ms: 50\n  input: { memory: { topic: t } }\n  output: { late: {} }\n";
 
-  it("waits for the server of its only route, and is ready meanwhile", async () => {
+  it("waits for the server of its only route, and is not ready meanwhile", async () => {
     write("config.yml", `plugins: [${LATE}]\n${unreachable}`);
     const run = startMain(["run", "--metrics-addr", "127.0.0.1:0"], { cwd: scratch.path });
     const url = /metrics at (\S+)\/metrics/.exec(await run.waitFor(/Started 0 of 1 enabled routes connecting=a/))![1];
     const statuses = await Promise.all(["ready", "health"].map(async (path) => (await fetch(`${url}/${path}`)).status));
-    expect([statuses, (await run.stop()).code]).toEqual([[200, 503], 0]);
+    expect([statuses, (await run.stop()).code]).toEqual([[503, 503], 0]);
   });
 
   it("ends with 1 when the only route of a drain cannot be reached", async () => {

@@ -1,4 +1,4 @@
-import { appendFileSync } from "node:fs";
+import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
@@ -17,9 +17,9 @@ const HEALTHY_ROUTE = `  well:
 const FAST = "    startup_timeout_ms: 100\n    reconnect_interval_ms: 50\n";
 const configuration = (...routes: string[]): string => `${PLUGINS}routes:\n${HEALTHY_ROUTE}${routes.join("")}`;
 
-async function running(
-  test: (run: Running, health: () => Promise<string>, metrics: () => Promise<string>) => Promise<void>,
-) {
+type Body = () => Promise<string>;
+
+async function running(test: (run: Running, health: Body, metrics: Body, ready: Body) => Promise<void>) {
   folder.write("in.txt", "");
   const env = { XDG_RUNTIME_DIR: folder.path };
   const run = startCli(["run", "--metrics-addr", "127.0.0.1:0"], { cwd: folder.path, env });
@@ -31,6 +31,7 @@ async function running(
       run,
       () => get("/health"),
       () => get("/metrics"),
+      () => get("/ready"),
     );
   } finally {
     run.child.kill();
@@ -108,5 +109,38 @@ it("a reloaded route keeps trying an unreachable sink, and can be replaced again
     await wellGoesOn("two");
     await fileContains(join(folder.path, "b.txt"), "two");
     expect(await health()).toBe("OK\n");
+  });
+});
+
+it.each([
+  ["cannot connect", `${FAST}    input: { static: x }\n    output: { late: {} }\n`, /^other: connecting/],
+  ["fails at startup", "    input: { static: x }\n    output: { file: { path: . } }\n", /^other: failed/],
+  ["lacks its plugin", "    input: { kafka: { topic: t } }\n", /^other: invalid\n$/],
+  ["is disabled", "    enabled: false\n    input: { static: x }\n    output: { late: {} }\n", /^OK\n$/],
+])("/ready with a working route and one that %s", async (_, route, expected) => {
+  folder.write("config.yml", configuration(`  other:\n${route}`));
+  await running(async (_run, _health, _metrics, ready) => {
+    await expect.poll(ready).toMatch(expected);
+  });
+});
+
+it("/ready waits for the first connection, and ignores a later outage, even across a reload", async () => {
+  const route = (more = ""): string =>
+    `  orders:\n${FAST}${more}    input: { file: { path: in.txt, mode: subscribe } }\n    output: { late: {} }\n`;
+  folder.write("config.yml", configuration(route()));
+
+  await running(async (run, health, _metrics, ready) => {
+    await expect.poll(ready).toMatch(/^orders: connecting/);
+    folder.write("ready", "");
+    await expect.poll(health).toBe("OK\n");
+
+    // No readiness probe has seen the connection before the reload replaces the route.
+    rmSync(join(folder.path, "ready"));
+    folder.write("config.yml", configuration(route("    batch_size: 2\n")));
+    run.child.kill("SIGHUP");
+    await run.stderr(/configuration reloaded/);
+
+    expect(await health()).toMatch(/^orders: connecting/);
+    expect(await ready()).toBe("OK\n");
   });
 });

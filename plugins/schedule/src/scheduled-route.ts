@@ -81,6 +81,7 @@ export class ScheduledRoute implements Route {
   private last: RunSummary | undefined;
   private storeError: unknown;
   private isPaused = false;
+  private hasStarted = false;
 
   constructor(context: ScheduleContext) {
     this.name = context.plan.name;
@@ -104,6 +105,10 @@ export class ScheduledRoute implements Route {
     return this.result !== undefined;
   }
 
+  get wasReady(): boolean {
+    return this.hasStarted;
+  }
+
   get paused(): boolean {
     return this.isPaused;
   }
@@ -112,6 +117,7 @@ export class ScheduledRoute implements Route {
     if (this.state !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
     this.startedAt = this.context.clock.now();
     if (this.context.runOnce) {
+      this.hasStarted = true;
       void this.begin(undefined).then((error) => this.finish(error));
       return "running";
     }
@@ -121,6 +127,7 @@ export class ScheduledRoute implements Route {
       this.finish(error);
       throw error;
     }
+    this.hasStarted = true;
     void this.followSchedule().then(
       (failure) => this.finish(failure),
       (failure: unknown) => this.finish(failure),

@@ -130,6 +130,7 @@ export class RouteRun {
   /** `start` has no result yet, so the startup timeout limits the attempts to connect. */
   private isStarting = true;
   private wasConnected = false;
+  private wasStandby = false;
   /** The monotonic time at which the latest attempt connected, or `undefined` if it has not. */
   private connectedAt: number | undefined;
   /** The policy of the latest connection. */
@@ -165,6 +166,11 @@ export class RouteRun {
 
   get hasEnded(): boolean {
     return ["completed", "stopped", "failed"].includes(this.current);
+  }
+
+  /** Whether the route has ever connected, been a standby or waited for its schedule. A later outage or failure does not reset it. */
+  get wasReady(): boolean {
+    return this.wasConnected || this.wasStandby;
   }
 
   /**
@@ -467,6 +473,7 @@ export class RouteRun {
     this.bridge.log.info(`route ${this.name} is on standby: ${reason}`);
     if (!this.stopping.signal.aborted) this.current = "standby";
 
+    this.wasStandby = true;
     this.lastError = undefined;
     this.settings.health.connected();
     this.settings.lag.clearWaiting();

@@ -121,6 +121,7 @@ it.each(["takes over", "is stopped"])("a standby is healthy beyond the startup t
   expect(await h.route.start()).toBe("standby");
   await h.clock.advance(600_000);
   expect(h.route.status()).toMatchObject({ state: "standby", healthy: true, reconnects: 0 });
+  expect(h.route.wasReady).toBe(true);
   if (end === "takes over") {
     released.resolve();
     await h.clock.advance(1);

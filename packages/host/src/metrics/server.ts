@@ -86,29 +86,43 @@ interface ProcessState {
   readonly phase: "starting" | "running" | "stopping";
   /** The routes whose input is a listener. */
   readonly listeners: readonly string[];
+  /** The routes that have not been ready since the process started. One with an invalid configuration has no status. */
+  readonly awaited: readonly string[];
 }
 
 /** Evaluates a probe. The body of a 503 has one line per route that fails it. */
 export function probe(
   path: ProbePath,
   routes: readonly RouteStatus[],
-  { phase, listeners }: ProcessState,
+  state: ProcessState,
 ): { status: 200 | 503; body: string } {
-  if (path === "/ready" && phase !== "running") return { status: 503, body: `${phase}\n` };
-  const allFailed = routes.every(({ state }) => state === "failed");
-  const fails = {
+  const problems = {
     // Restarting the process does not repair an endpoint, and interrupts the other routes.
-    "/live": () => false,
-    // An outage affects every replica alike, so a route that is connecting stays ready. A failed listener has given up its path.
-    "/ready": ({ name, state }: RouteStatus) => state === "failed" && (allFailed || listeners.includes(name)),
-    "/health": ({ healthy }: RouteStatus) => !healthy,
-  };
-  const lines = routes.filter(fails[path]).map((route) => `${route.name}: ${reasonOf(route)}\n`);
-  return lines.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: lines.join("") };
+    "/live": () => [],
+    "/ready": () => readinessProblems(routes, state),
+    "/health": () => routes.filter(({ healthy }) => !healthy).map(problemOf),
+  }[path]();
+  return problems.length === 0 ? { status: 200, body: "OK\n" } : { status: 503, body: `${problems.join("\n")}\n` };
+}
+
+/**
+ * A process is not ready until each route has worked once, so that a rollout with a wrong address or password halts.
+ * It stays ready during a later outage, which affects every replica alike.
+ */
+function readinessProblems(routes: readonly RouteStatus[], { phase, listeners, awaited }: ProcessState): string[] {
+  if (phase !== "running") return [phase];
+
+  // A failed listener has given up its path, so requests must go to other replicas.
+  const allFailed = routes.every(({ state }) => state === "failed");
+  const unready = routes.filter(
+    ({ name, state }) => awaited.includes(name) || (state === "failed" && (allFailed || listeners.includes(name))),
+  );
+  const invalid = awaited.filter((name) => !routes.some((route) => route.name === name));
+  return [...unready.map(problemOf), ...invalid.map((name) => `${name}: invalid`)];
 }
 
 /** Probes need no token, so they never include the text of an error. */
-function reasonOf({ state, errorCode }: RouteStatus): string {
+function problemOf({ name, state, errorCode }: RouteStatus): string {
   const condition = state === "running" || state === "scheduled" ? "unhealthy" : state;
-  return errorCode === undefined ? condition : `${condition} ${errorCode}`;
+  return errorCode === undefined ? `${name}: ${condition}` : `${name}: ${condition} ${errorCode}`;
 }

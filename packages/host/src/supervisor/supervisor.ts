@@ -53,6 +53,8 @@ interface Session {
   loaded: LoadedConfiguration;
   /** Each initial route has connected, failed or used up its startup timeout. */
   hasStarted: boolean;
+  /** The names of the initial routes that have never been ready. */
+  readonly awaited: Set<string>;
 }
 
 /**
@@ -97,7 +99,8 @@ export class Supervisor {
     for (const problem of problems) if (problem.level === "warning") log.warn(renderProblem(problem));
     const routes = new RouteSet(loaded, context, log, { drain: options.drain, onEnd: () => this.changed.notify() });
     const file = loaded.file !== undefined && existsSync(loaded.file) ? loaded.file : undefined;
-    const session: Session = { routes, loaded, file, drain: options.drain, hasStarted: false };
+    const awaited = new Set(loaded.routes.map(({ name }) => name));
+    const session: Session = { routes, loaded, file, drain: options.drain, hasStarted: false, awaited };
     this.session = session;
 
     const cleanups: (() => unknown)[] = [];
@@ -299,7 +302,23 @@ export class Supervisor {
     const listeners = all.filter(({ plan }) => plan.input.input.listener).map(({ name }) => name);
     const phase = hasStarted ? "running" : "starting";
     const statuses = all.map((route) => route.status());
-    return probe(path, statuses, { phase: routes.stopping ? "stopping" : phase, listeners });
+    return probe(path, statuses, {
+      phase: routes.stopping ? "stopping" : phase,
+      listeners,
+      awaited: this.awaitedRoutes(),
+    });
+  }
+
+  /** The initial routes that have never been ready, except those that were removed or stopped since. */
+  private awaitedRoutes(): string[] {
+    this.noteReadyRoutes();
+    const wanted = this.list().filter(({ route }) => route?.state !== "stopped");
+    return wanted.map(({ configured }) => configured.name).filter((name) => this.current.awaited.has(name));
+  }
+
+  /** Call it before a change, because a reload during an outage replaces a route that has connected with one that has not. */
+  private noteReadyRoutes(): void {
+    for (const { configured, route } of this.list()) if (route?.wasReady) this.current.awaited.delete(configured.name);
   }
 
   private get current(): Session {
@@ -315,6 +334,7 @@ export class Supervisor {
     this.pending += 1;
     return this.changes.run(async () => {
       try {
+        this.noteReadyRoutes();
         return await change(this.current);
       } finally {
         this.pending -= 1;
