@@ -182,6 +182,11 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `${p.path} must not be written, because mqb could load it as code or configuration`,
     hint: "write to another name or directory",
   }),
+  FOLDER_NOT_WRITABLE: errorRow<{ path: string; folder: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot create ${p.path}, because the folder ${p.folder} ${p.reason}`,
+    hint: "the route needs a writable folder for its files; with the Helm chart, set `persistence.size` to get a volume at /data",
+  }),
   NO_CHECKPOINT: errorRow<{ source: string; owner: string }>({
     kind: "config",
     message: (p) => `${p.owner} has no checkpoint: its source is \`${p.source}\``,

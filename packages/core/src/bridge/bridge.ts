@@ -58,8 +58,11 @@ export interface BridgeOptions {
    * and a component that does not declare `readOnly` fails to open with `MQB_CORE_NOT_READ_ONLY`. Default: `false`.
    */
   readonly readOnly?: boolean;
-  /** Called with the absolute path of each local file that a component is about to write. Throw to forbid it. */
-  readonly assertWritable?: ((path: string) => void) | undefined;
+  /**
+   * Called with the absolute path of each local file that a component is about to write. Throw to forbid it. `isOpening` is set
+   * while a route opens its endpoints, so an error then comes before any message is read.
+   */
+  readonly assertWritable?: ((path: string, isOpening?: boolean) => void) | undefined;
   /**
    * Masks your own secrets in the error text of dead letters, status and spans, and in the entries for stderr, pino, winston or
    * `console`. Logins in URLs, authorization headers, assignments such as `password=x` and well-known tokens are always masked.
@@ -289,7 +292,8 @@ function createRoute(plan: RoutePlan, options: RouteRunOptions, bridge: BridgeSc
     log: bridge.log,
     clock: bridge.clock,
     redact: bridge.redact,
-    openStore: (url, storeOptions) => openStore(url, bridge, storeOptions),
+    // The store of a schedule opens only at the start and before a run, so it always counts as opening.
+    openStore: (url, storeOptions) => openStore(url, bridge, storeOptions, () => true),
     createRun: () => new RouteRun(plan, { ...options, unreachable: "fail" }, bridge),
   });
 }

@@ -24,6 +24,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     bridge,
     sessions,
     pacer,
+    isOpening,
     hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
@@ -57,19 +58,30 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     clock: bridge.clock,
     baseDir: bridge.baseDir,
     readOnly: bridge.readOnly,
-    assertWritable: bridge.assertWritable,
+    assertWritable: writeCheck(bridge, isOpening),
     redact: bridge.redact,
 
     local: bridge.local,
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
-    openStore: (url, options) => openStore(url, bridge, options),
+    openStore: (url, options) => openStore(url, bridge, options, isOpening),
     service: bridge.registry.service,
   };
 }
 
+/** Returns the bridge's `assertWritable` as a component calls it, with only the path. */
+function writeCheck({ assertWritable }: BridgeScope, isOpening?: () => boolean): OpenContext["assertWritable"] {
+  return assertWritable && ((path) => assertWritable(path, isOpening?.()));
+}
+
 /** Opens a state store of the bridge's plugins by its URL. A bare path is a `file:` URL. */
-export async function openStore(url: string, bridge: BridgeScope, options?: StoreOptions): Promise<StateStore> {
-  const { log, clock, baseDir, local, readOnly, assertWritable } = bridge;
+export async function openStore(
+  url: string,
+  bridge: BridgeScope,
+  options?: StoreOptions,
+  isOpening?: () => boolean,
+): Promise<StateStore> {
+  const { log, clock, baseDir, local, readOnly } = bridge;
+  const assertWritable = writeCheck(bridge, isOpening);
   const definition = findStore(url, bridge.registry);
   if (readOnly) assertReadOnly(`the state store "${storeScheme(url) ?? "file"}:"`, definition.readOnly);
   const store = await definition.open(url, { log, clock, baseDir, local, readOnly, assertWritable }, options);

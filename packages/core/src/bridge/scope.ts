@@ -21,6 +21,7 @@ export interface BridgeScope extends StoreContext {
   readonly references: References;
   readonly shared: SharedResources;
   /** See `BridgeOptions`. */
+  readonly assertWritable?: ((path: string, isOpening?: boolean) => void) | undefined;
   readonly drainIdleMs: number;
   readonly graceMs?: number | undefined;
   readonly drainWaitsUntil?: number | undefined;
@@ -71,6 +72,8 @@ export interface OpenScope
   readonly sessions: Map<string, Session>;
   /** The open publishers that dead-letter middlewares wrap, by the middleware's path. */
   readonly reentries?: Map<string, Reentry> | undefined;
+  /** Whether the route is still opening its endpoints. Absent outside a route. */
+  readonly isOpening?: () => boolean;
   /** Called with the path of a middleware that could not be opened. */
   readonly onMiddlewareFailed?: (error: unknown, path: string) => void;
 }

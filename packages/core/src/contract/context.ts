@@ -73,9 +73,9 @@ export interface OpenContext {
   /** Returns a service of another plugin, such as `expressions`, or `undefined` if no plugin provides it. */
   readonly service: FindService;
   /**
-   * Call it with the absolute path before creating, changing or deleting a local file or directory. Absent if the host
-   * protects no paths.
-   * @throws A `config` error if the host loads code or configuration from that path.
+   * Call it with the absolute path before creating, changing or deleting a local file or directory. If the first write comes
+   * later, also call it while opening, so that the route fails before it reads. Absent if the host protects no paths.
+   * @throws A `config` error if the host loads code or configuration from that path or, while opening, if it cannot be created.
    */
   readonly assertWritable?: ((path: string) => void) | undefined;
   /**

@@ -247,6 +247,7 @@ export class Connection {
       handlerWrappers: new Map(),
       guarded: new GuardedKeys(bridge.log),
       fieldChecks: { columns: settings.requireColumns, atStart: new Set(), atEnd: settings.fieldChecks },
+      isOpening: () => !this.pump,
       onMiddlewareFailed: (error, path) => {
         if (!this.pump) this.failedMiddlewares.set(error, path);
       },

@@ -82,6 +82,8 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
   const { root } = folders;
   // The temporary directory may be small or in memory.
   const spoolDirectory = isLocal ? `${process.platform === "win32" ? "" : "/"}${root}${STATE_FOLDER}` : tmpdir();
+  if (isLocal) context.assertWritable?.(spoolDirectory);
+
   const output: Output = {
     bucket,
     prefix,

@@ -89,11 +89,11 @@ export function libraryPaths(environment: NodeJS.ProcessEnv): string[] {
 
 /** The path as written and without links, in lower case because some file systems ignore case. */
 function namesOf(path: string): string[] {
-  return [resolve(path), withoutLinks(resolve(path), 0)].map((name) => name.toLowerCase());
+  return [resolve(path), withoutLinks(resolve(path))].map((name) => name.toLowerCase());
 }
 
 /** Like `realpath`, but also for a missing file and for a link to one, which a write would create. */
-function withoutLinks(path: string, links: number): string {
+export function withoutLinks(path: string, links = 0): string {
   try {
     return realpathSync.native(path);
   } catch {

@@ -18,6 +18,7 @@ import { errorsOf, type LoadedConfiguration, type LoadedRoute } from "../configu
 import type { HostContext } from "../context.ts";
 import { hintOf, hostErrors } from "../errors.ts";
 import { withInstallCommands } from "../plugins/install-command.ts";
+import { assertCreatable } from "./creatable.ts";
 import { RouteFiles } from "./route-files.ts";
 import { boundedMetadata, MAX_PAYLOAD_BYTES, REDACTION_MARGIN, type Sample } from "./tap.ts";
 import { withWrittenPaths } from "./written-paths.ts";
@@ -94,7 +95,11 @@ export class RouteSet {
       ...this.list().map((entry) => entry.registry),
       ...this.borrowed,
     ]);
-    const { assertWritable } = context.protectedPaths;
+    const assertWritable = (path: string, isOpening?: boolean): void => {
+      context.protectedPaths.assertWritable(path);
+      // Later, a folder that cannot be written is an outage, which the route waits out.
+      if (isOpening) assertCreatable(path);
+    };
     this.bridge = createBridge({
       ...context.bridgeOptions,
       assertWritable,

@@ -19,6 +19,8 @@ export const fileStore: StoreDefinition = {
   async open(url, { clock, baseDir, assertWritable }) {
     const path = locateStateFile(url, baseDir);
     assertWritable?.(path);
+    // Every write creates the lock, so even an existing file needs a writable folder.
+    assertWritable?.(`${path}.lock`);
     return openFile(path, clock);
   },
   commands: { probe: (url, { baseDir }) => probeStore(locateStateFile(url, baseDir)) },

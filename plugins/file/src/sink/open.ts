@@ -26,6 +26,8 @@ async function openFiles(config: FileConfig, context: OpenContext): Promise<Publ
   const { path: template } = config;
   const open = (path: string, pathContext: OpenContext) => openPublisher({ ...config, path }, pathContext);
   if (isTemplate(template)) {
+    // The files open only when a message names them, which is too late to find that their folder is read-only.
+    context.assertWritable?.(pathOf(config, context));
     await requireCodec(config.compression);
     const protectionProblem = protectionCheck(config, context);
     const validate = (path: string) => pathProblem(path, template) ?? protectionProblem(path);
