@@ -5,7 +5,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Required: the mqb configuration. Refer to secrets as ${NAME}, or to a mounted one as ${file:/path}.
+# Required: the mqb configuration. It is stored in an annotation of each pod, so refer to secrets as ${NAME}, or to
+# a mounted one as ${file:/path}.
 config: {}
 
 # Environment variables that the chart stores in a Secret.
@@ -40,15 +41,15 @@ resources:
   requests: { cpu: 250m, memory: 256Mi }
   limits: { memory: 512Mi }
 
-# The working directory, /data, is deleted with the pod unless it is a persistent volume. Configure one if a route
-# keeps dead letters, checkpoints or a spool in files.
+# The working directory, /data, is read-only unless one of these is set. A route that keeps dead letters, checkpoints
+# or the state of a step in files does not start without it.
 persistence:
   # The PersistentVolumeClaim of a single replica. The old pod stops before the new one starts.
   existingClaim: ""
   # A size such as 10Gi gives each replica its own volume, in a StatefulSet.
   size: ""
   storageClassName: ""
-  # Accepts a configuration that uses local files although there is no claim.
+  # Makes /data writable without a claim. Its files are deleted with the pod, and so at every upgrade.
   allowEphemeral: false
 
 # Created if there can be more than one replica.

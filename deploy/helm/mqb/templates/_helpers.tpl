@@ -14,6 +14,11 @@ labels:
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
+{{- /* The text of the configuration file. */ -}}
+{{- define "mqb.config" -}}
+{{- ternary .Values.config (toYaml .Values.config) (kindIs "string" .Values.config) -}}
+{{- end -}}
+
 {{- /* Each of these is "true" or empty. */ -}}
 {{- define "mqb.scales" -}}
 {{- if or .Values.keda.enabled (gt (int .Values.replicas) 1) }}true{{ end -}}

@@ -38,7 +38,9 @@ spec:
       labels:
         {{- include "mqb.selector" . | nindent 8 }}
       annotations:
-        checksum/config: {{ include (print .Template.BasePath "/config.yaml") . | sha256sum }}
+        {{- /* Each pod carries its configuration. With a shared ConfigMap, an old pod would restart with that of a stuck rollout. */}}
+        {{- dict "mqb/config" (printf "%s\n" (include "mqb.config" .)) | toYaml | nindent 8 }}
+        checksum/secret: {{ include (print .Template.BasePath "/secret.yaml") . | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -113,18 +115,23 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts:
-            # A subPath is not updated, so a new configuration arrives by a rollout instead of in all pods at once.
+            # The subPath leaves the rest of /etc/mqb free for other mounts.
             - { name: config, mountPath: /etc/mqb/mqb.yaml, subPath: mqb.yaml, readOnly: true }
+            {{- /* Without a volume, /data is read-only like the rest of the image, so a route that needs local files does not start. */}}
+            {{- if or .Values.persistence.size .Values.persistence.existingClaim .Values.persistence.allowEphemeral }}
             - { name: data, mountPath: /data }
+            {{- end }}
             - { name: tmp, mountPath: /tmp }
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
-          configMap: { name: {{ include "mqb.name" . }} }
+          downwardAPI:
+            items:
+              - { path: mqb.yaml, fieldRef: { fieldPath: "metadata.annotations['mqb/config']" } }
         {{- if .Values.persistence.existingClaim }}
         - name: data
           persistentVolumeClaim: { claimName: {{ .Values.persistence.existingClaim }} }
-        {{- else if not .Values.persistence.size }}
+        {{- else if and .Values.persistence.allowEphemeral (not .Values.persistence.size) }}
         - name: data
           emptyDir: {}
         {{- end }}

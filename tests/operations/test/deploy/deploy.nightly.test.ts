@@ -23,6 +23,12 @@ function sh(command: string, input = "", cwd = root): string {
   return stdout + stderr;
 }
 
+/** Renders the workload, and returns its pod template. */
+function podTemplate(options: string) {
+  const manifest = sh(`helm template a ${CHART} -s templates/workload.yaml ${options}`);
+  return JSON.parse(sh("kubectl create --dry-run=client -o json -f -", manifest)).spec.template;
+}
+
 /** Runs a route until the test ends and returns its metrics. */
 async function scrape(mqb: string, directory: TempDir): Promise<string> {
   await directory.write("in.txt", "a\n");
@@ -57,20 +63,48 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     expect(installed).toContain("STATUS: deployed");
     expect(installed).not.toContain("PodSecurity");
     sh(`kubectl -n ${namespace} get deployment,pdb,service,secret orders-mqb`);
-    const config = sh(`kubectl -n ${namespace} get configmap orders-mqb -o 'jsonpath={.data.mqb\\.yaml}'`);
+    const annotation = "jsonpath={.spec.template.metadata.annotations.mqb/config}";
+    const config = () => sh(`kubectl -n ${namespace} get deployment orders-mqb -o '${annotation}'`);
     await using directory = await TempDir.create();
-    sh(`./mqb check -c ${await directory.write("mqb.yaml", config)}`);
+    sh(`./mqb check -c ${await directory.write("mqb.yaml", config())}`);
 
     sh(
       `helm upgrade orders deploy/helm/mqb -n ${namespace} --set image.repository=r,image.tag=1,persistence.existingClaim=c --set-file config=deploy/compose/mqb.yaml`,
     );
-    expect(sh(`kubectl -n ${namespace} get configmap orders-mqb -o yaml`)).toContain("/data/dead-letters.jsonl");
+    expect(config()).toContain("/data/dead-letters.jsonl");
   });
 
-  it("the chart rejects dead letters in a file that would be deleted with the pod", () => {
-    const template =
-      "helm template a deploy/helm/mqb --set image.repository=r,image.tag=1 --set-file config=deploy/compose/mqb.yaml";
-    expect(sh(`! ${template}`)).toContain("set persistence.existingClaim");
+  it.each([
+    ["replicas=3", undefined],
+    ["persistence.allowEphemeral=true", { name: "data", emptyDir: {} }],
+    ["replicas=1,persistence.existingClaim=c", { name: "data", persistentVolumeClaim: { claimName: "c" } }],
+  ])("with %s, the volume at /data is %j, and the image is read-only", (values, expected) => {
+    const { containers, volumes } = podTemplate(`--set ${values}`).spec;
+    const [{ volumeMounts, securityContext }] = containers;
+    const paths = volumeMounts.map(({ mountPath }: { mountPath: string }) => mountPath);
+
+    expect(securityContext.readOnlyRootFilesystem).toBe(true);
+    expect(paths.includes("/data")).toBe(expected !== undefined);
+    expect(volumes.find(({ name }: { name: string }) => name === "data")).toEqual(expected);
+  });
+
+  it("each pod carries its configuration unchanged, and shares it with no other revision", async () => {
+    await using directory = await TempDir.create();
+    const config = `  # "ü" \\n {{ .Values }} $(HOME)\n  routes: { a: { from: "\${URL}", limit: 9007199254740993 } }`;
+    const { metadata, spec } = podTemplate(`--set-file config=${await directory.write("mqb.yaml", config)}`);
+
+    expect(metadata.annotations["mqb/config"]).toBe(`${config}\n`);
+    expect(spec.volumes[0]).toEqual({
+      name: "config",
+      downwardAPI: { items: [{ path: "mqb.yaml", fieldRef: { fieldPath: "metadata.annotations['mqb/config']" } }] },
+    });
+    expect(sh(`helm template a ${CHART}`)).not.toContain("kind: ConfigMap");
+  });
+
+  it("a change to secretEnv rolls the pods, which do not contain the secret", () => {
+    const [before, after] = ["hunter2", "hunter3"].map((token) => podTemplate(`--set secretEnv.TOKEN=${token}`));
+    expect(after).not.toEqual(before);
+    expect(JSON.stringify(after)).not.toContain("hunter3");
   });
 
   it("the chart rejects a schedule that every replica would run", () => {
@@ -100,6 +134,7 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     const [container] = template.spec.containers;
     expect(volumeClaimTemplates).toMatchObject([{ metadata: { name: "data" } }]);
     expect(template.spec.volumes).toMatchObject([{ name: "config" }, { name: "tmp" }]);
+    expect(container.volumeMounts).toContainEqual({ name: "data", mountPath: "/data" });
     expect(container.args.at(-1)).toBe("--json");
     expect(container.lifecycle.preStop.exec.command).toEqual(["sleep", "5"]);
     expect(container.env).toContainEqual({ name: "MQB_SHUTDOWN_TIMEOUT", value: "45s" });
@@ -118,10 +153,8 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
       input: { memory: { topic: "t" } },
       output: { memory: { topic: "out" }, middlewares: [{ dlq: { endpoint: { file: { path: "failed.jsonl" } } } }] },
     };
-    const values = { replicas: 1, persistence: { allowEphemeral: true }, console: { enabled: true } };
-    const manifest = sh(`helm template a ${CHART} -s templates/workload.yaml -f -`, JSON.stringify(values));
-    const [container] = JSON.parse(sh("kubectl create --dry-run=client -o json -f -", manifest)).spec.template.spec
-      .containers;
+    const values = "replicas=1,persistence.allowEphemeral=true,console.enabled=true";
+    const [container] = podTemplate(`--set ${values}`).spec.containers;
     const config = await directory.write("mounted.yaml", JSON.stringify({ routes: { orders: route } }));
     const local = (text: string) => text.replace("/etc/mqb/mqb.yaml", config).replace(/^\/tmp$/, directory.path);
     const variables = container.env.map(({ name, value }: { name: string; value: string }) => [name, local(value)]);
@@ -138,12 +171,6 @@ describe.skipIf(prefix === undefined)("deployment files", () => {
     exec("dlq", "list", "orders");
     child.kill("SIGTERM");
     expect(await exited).toEqual([0, null]);
-  });
-
-  it("the chart accepts a mounted secret", () => {
-    const middlewares = [{ encryption: { key: "${file:/secrets/key}" } }];
-    const values = { config: { routes: { orders: { input: { middlewares } } } } };
-    expect(sh(`helm template a ${CHART} -f -`, JSON.stringify(values))).toContain("${file:/secrets/key}");
   });
 
   it.each([

@@ -1,11 +1,6 @@
+{{- /* Rejects values that cannot work. It renders nothing. */}}
 {{- if not .Values.config }}{{ fail "set `config` to an mqb configuration" }}{{ end }}
-{{- $config := ternary .Values.config (toYaml .Values.config) (kindIs "string" .Values.config) | toString }}
 {{- $persistence := .Values.persistence }}
-{{- /* A ${file:…} secret is only read. */}}
-{{- $usesFiles := $config | replace "${file:" "" | regexMatch "\\b(file|dir_spool|sled|sled_path|sqlite)\"?:" }}
-{{- if and $usesFiles (not (or $persistence.size $persistence.existingClaim $persistence.allowEphemeral)) }}
-{{- fail "the configuration uses local files, which are deleted with the pod: set persistence.existingClaim or persistence.size, or persistence.allowEphemeral if they need not survive" }}
-{{- end }}
 {{- if and $persistence.size $persistence.existingClaim }}
 {{- fail "set either persistence.size or persistence.existingClaim" }}
 {{- end }}
@@ -16,7 +11,7 @@
 {{- if and $persistence.size .Values.keda.enabled }}
 {{- fail "scaling down would leave messages on the volumes of removed pods: keep them in a broker or a database, or use a fixed number of replicas" }}
 {{- end }}
-{{- $routes := (fromYaml $config).routes }}
+{{- $routes := (include "mqb.config" . | fromYaml).routes }}
 {{- range $name, $route := ternary $routes (dict) (kindIs "map" $routes) }}
 {{- if and (kindIs "map" $route) $route.schedule (ne (toString $route.enabled) "false") }}
 {{- $store := "" }}
@@ -26,22 +21,4 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- end }}
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  {{- include "mqb.metadata" . | nindent 2 }}
-data:
-  mqb.yaml: |
-    {{- $config | nindent 4 }}
-{{- with .Values.secretEnv }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  {{- include "mqb.metadata" $ | nindent 2 }}
-data:
-  {{- range $name, $value := . }}
-  {{ $name }}: {{ include "mqb.string" (list (print "secretEnv." $name) $value) | b64enc | quote }}
-  {{- end }}
 {{- end }}
