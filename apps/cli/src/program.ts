@@ -2,10 +2,9 @@ import { shellQuoted } from "@mqb/config";
 import { Command, CommanderError, Option } from "commander";
 import { CONFIG_FILE_OPTION, type CommandDefinition, PLUGIN_OPTION } from "./command.ts";
 import { cliErrors } from "./errors.ts";
-import { EXIT, EXIT_MEANINGS } from "./exit.ts";
-import { columns, indent } from "./format.ts";
+import { indent } from "./format.ts";
 
-export const SUMMARY = "mqb moves messages between systems, with routes from a configuration or with a one-off copy.";
+export const SUMMARY = "mqb moves messages between brokers, databases, HTTP services and files.";
 
 export const COLOR_OPTION = new Option("--color <when>", "color messages (default: auto)").choices([
   "auto",
@@ -13,43 +12,26 @@ export const COLOR_OPTION = new Option("--color <when>", "color messages (defaul
   "never",
 ]);
 
-export const VARIABLES = [
-  ["MQB__A__B__C", "overrides the value at a.b.c of the configuration"],
-  ["RUST_LOG", "log filter: debug, info, warn, error, off, or info,kafka=debug"],
-  ["MQB_LOG_STDOUT", "1 logs to standard output, unless it carries data"],
-  ["MQB_SHUTDOWN_TIMEOUT", "how long a stop waits for the batches in flight (default: 5s)"],
-  ["MQB_PLUGIN_DIR", "additional directories that contain plugins"],
-  ["MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS", "idle time that ends the drain of a broker (default: 1000)"],
-  ["NO_COLOR", "disables color"],
-] as const;
-
-export const EXIT_CODES = Object.entries(EXIT_MEANINGS).map(
-  ([name, meaning]) => [String(EXIT[name as keyof typeof EXIT]), meaning] as const,
-);
-
 const GROUPS: Readonly<Record<string, string>> = {
   config: "Inspect the configuration",
   plugins: "List and inspect plugins",
-  dlq: "Inspect, replay and discard dead letters",
-  checkpoint: "Show or change the position of a source",
+  dlq: "List, replay or discard failed messages",
+  checkpoint: "Show or change where a route resumes",
   state: "Check or repair state on disk",
 };
 
-/** The headings of the help, with the first words of their commands. */
+/** The headings of `mqb --help`, with the first words of their commands. Other commands are only named. */
 const HEADINGS: Readonly<Record<string, readonly string[]>> = {
-  "Move messages:": ["run", "copy"],
-  "Write and check a configuration:": ["init", "check", "test", "doctor", "explain", "config"],
-  "Find endpoints and steps:": ["list", "describe", "plugins"],
-  "Operate routes:": ["status", "top", "tap", "dlq", "checkpoint", "state", "verify"],
+  Run: ["run", "copy"],
+  "Build a route": ["init", "list", "describe", "check", "doctor", "test", "explain"],
+  Operate: ["status", "top", "tap", "dlq", "checkpoint"],
 };
-const OTHER_HEADING = "Other commands:";
 
 const EXAMPLES = [
-  ["mqb copy orders.csv orders.jsonl", "# convert a file"],
-  ["mqb copy kafka://localhost:9092/orders - --last 5", "# print the newest messages"],
-  ["mqb init --from orders.csv --to orders.jsonl --out mqb.yaml", "# write a route"],
-  ["mqb run mqb.yaml", "# run it"],
-  ["mqb describe file", "# see examples and options"],
+  "mqb init --from kafka://localhost:9092/orders \\",
+  "  --to 'postgres://localhost/shop?table=orders&key=id' --out mqb.yaml",
+  "mqb run --ui",
+  "mqb copy kafka://localhost:9092/orders - --last 5",
 ];
 
 /** A path, but not a URI whose last parameter names such a file. */
@@ -79,16 +61,13 @@ export function parseCommandLine(
   let parsed: ParsedCommand | undefined;
   let usage = "";
   const program = new Command("mqb")
-    .description(`${SUMMARY} Without a command, it runs the configuration.`)
     .version(`mqb ${version}`)
     .exitOverride()
     .configureHelp({ helpWidth: 100, subcommandTerm: (command) => command.name() })
-    .commandsGroup(OTHER_HEADING)
     .helpCommand("help [command]", "Show the examples and options of a command")
-    .configureOutput({ writeOut: print, writeErr: (text) => void (usage += text), outputError: () => {} })
-    .addHelpText("before", examplesSection(columns(EXAMPLES)))
-    .addHelpText("after", section("Environment (also read from .env)", columns(VARIABLES)))
-    .addHelpText("after", section("Exit codes", columns(EXIT_CODES)));
+    .configureOutput({ writeOut: print, writeErr: (text) => void (usage += text), outputError: () => {} });
+  program.helpInformation = () => overview(program);
+
   for (const definition of commands) {
     const command = addCommand(program, definition);
     command.action(() => {
@@ -96,7 +75,7 @@ export function parseCommandLine(
       parsed = { definition, args: command.args.map(removeEscape), options: Object.fromEntries(options) };
     });
   }
-  for (const command of program.commands) arrangeHelp(command, commands);
+  for (const command of program.commands) addGroupExamples(command, commands);
 
   const line = withConfigOption(commandFirst(argv, program), commands).map((argument) =>
     /^-[?|]/.test(argument) ? ESCAPE + argument : argument,
@@ -124,6 +103,7 @@ function addCommand(program: Command, definition: CommandDefinition): Command {
     .summary(summary)
     .description(description === undefined ? summary : `${summary}.\n\n${description}`)
     .addHelpText("before", examplesSection(examples));
+  if (definition.name === DEFAULT_COMMAND) command.usage("[file] [options]");
   for (const argument of definition.arguments ?? []) command.addArgument(argument);
   const seenOptions = new Map<string, Option>();
   for (const option of [...definition.options, COLOR_OPTION]) {
@@ -140,11 +120,36 @@ function addCommand(program: Command, definition: CommandDefinition): Command {
   return command;
 }
 
-/** Puts a top-level command under its heading. A group, such as `dlq`, gets one example of each subcommand. */
-function arrangeHelp(command: Command, definitions: readonly CommandDefinition[]): void {
-  const heading = Object.entries(HEADINGS).find(([, names]) => names.includes(command.name()));
-  if (heading) command.helpGroup(heading[0]);
+/** The text of `mqb --help`. */
+function overview({ commands }: Command): string {
+  const summaries = new Map(commands.map((command) => [command.name(), command.summary() || command.description()]));
+  const listed = Object.values(HEADINGS).flat();
+  const nameWidth = Math.max(...listed.map(({ length }) => length));
 
+  const sections = Object.entries(HEADINGS).flatMap(([heading, names]) => [
+    `${heading}:`,
+    ...indent(names.map((name) => `${name.padEnd(nameWidth)}  ${summaries.get(name)}`)),
+    "",
+  ]);
+  const others = [...summaries.keys()].filter((name) => !listed.includes(name));
+
+  return [
+    SUMMARY,
+    "",
+    "Usage: mqb <command> [options]",
+    "",
+    ...sections,
+    `More: ${others.join(", ")}`,
+    "",
+    examplesSection(EXAMPLES),
+    "Run `mqb <command> --help` for options, and `mqb --version` for the version.",
+    "Environment variables and exit codes: docs/reference/cli.md",
+    "",
+  ].join("\n");
+}
+
+/** Gives a group, such as `dlq`, one example of each subcommand. */
+function addGroupExamples(command: Command, definitions: readonly CommandDefinition[]): void {
   const subcommands = definitions.filter(({ name }) => name.startsWith(`${command.name()} `));
   const examples = subcommands.flatMap((subcommand) => subcommand.examples.slice(0, 1));
   if (examples.length > 0) command.addHelpText("before", examplesSection(examples));
@@ -225,8 +230,4 @@ function removeEscape<T>(value: T): T {
 
 function examplesSection(examples: readonly string[]): string {
   return ["Examples:", ...indent(examples), ""].join("\n");
-}
-
-function section(title: string, lines: readonly string[]): string {
-  return ["", `${title}:`, ...indent(lines)].join("\n");
 }

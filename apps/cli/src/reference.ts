@@ -1,7 +1,22 @@
 import { Help, type Option } from "commander";
 import type { CommandDefinition } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
-import { EXIT_CODES, SUMMARY, VARIABLES } from "./program.ts";
+import { EXIT, EXIT_MEANINGS } from "./exit.ts";
+import { SUMMARY } from "./program.ts";
+
+const VARIABLES = [
+  ["MQB__A__B__C", "overrides the value at a.b.c of the configuration"],
+  ["RUST_LOG", "log filter: debug, info, warn, error, off, or info,kafka=debug"],
+  ["MQB_LOG_STDOUT", "1 logs to standard output, unless it carries data"],
+  ["MQB_SHUTDOWN_TIMEOUT", "how long a stop waits for the batches in flight (default: 5s)"],
+  ["MQB_PLUGIN_DIR", "additional directories that contain plugins"],
+  ["MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS", "idle time after which a run with --drain leaves a broker (default: 1000)"],
+  ["NO_COLOR", "disables color"],
+] as const;
+
+const EXIT_CODES = Object.entries(EXIT_MEANINGS).map(
+  ([name, meaning]) => [String(EXIT[name as keyof typeof EXIT]), meaning] as const,
+);
 
 /** An option that at least this many commands accept is explained once. */
 const COMMON_FROM = 5;

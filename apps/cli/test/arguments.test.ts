@@ -98,11 +98,23 @@ describe("help", () => {
     expect(await mqb(...argv)).toEqual({ code: 0, stdout: expect.stringMatching(/^mqb \d+\.\d+\.\d+\n$/), stderr: "" });
   });
 
-  it("starts with examples, and groups the commands", async () => {
+  it("starts with the purpose, and names every command once", async () => {
     const { stdout } = await mqb("--help");
-    expect(stdout).toMatch(/^Examples:\n {2}mqb copy /);
-    expect(stdout).toMatch(/^Move messages:\n {2}run .*^Operate routes:\n {2}status .*^Other commands:\n {2}schema /ms);
-    expect(stdout).not.toMatch(/^Commands:/m);
+    expect(stdout).toMatch(/^mqb moves messages .*^Run:\n {2}run .*^Operate:\n {2}status .*^More: .*^Examples:/ms);
+    expect(await mqb("help")).toMatchObject({ code: 0, stdout });
+
+    const listed = [...stdout.matchAll(/^ {2}([a-z]+) {2,}[A-Z]/gm)].map(([, name]) => name);
+    const others = /^More: (.*)/m.exec(stdout)?.[1]?.split(", ") ?? [];
+    const names = new Set(COMMANDS.map(({ name }) => name.split(" ")[0]));
+    expect([...listed, ...others].sort()).toEqual([...names].sort());
+  });
+
+  it("leaves variables and exit codes to the reference", () => {
+    expect(commandReference()).toMatch(/^## Exit codes\n.*^\| 143 \|.*^## Environment\n.*`MQB_SHUTDOWN_TIMEOUT`/ms);
+  });
+
+  it("shows the file argument of run, and the examples of a group", async () => {
+    expect((await mqb("run", "--help")).stdout).toContain("Usage: mqb run [file]");
     expect((await mqb("dlq", "--help")).stdout).toMatch(/^Examples:\n {2}mqb dlq list /);
   });
 

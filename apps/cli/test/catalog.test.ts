@@ -7,12 +7,25 @@ const ALL_PLUGINS = { MQB_PLUGIN_DIR: fileURLToPath(new URL("../../../plugins", 
 const ECHO = fileURLToPath(new URL("fixtures/echo.mjs", import.meta.url));
 
 describe("mqb list", () => {
-  it("groups endpoints by category, followed by the middlewares", async () => {
+  it("groups endpoints by category, followed by the steps", async () => {
     const { code, stdout } = await folder.mqb(["list", "--plugin", ECHO]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(
-      /^storage:\n {2}file .*^structural:\n {2}fanout .*^extension:\n {2}echo .*^middlewares:.*retry/ms,
-    );
+    expect(stdout).toMatch(/^storage:\n {2}file .*^structural:\n {2}fanout .*^extension:\n {2}echo .*^steps:.*retry/ms);
+  });
+
+  it("names each system by the scheme that users type, with its own summary", async () => {
+    const { stdout } = await folder.mqb(["list"], ALL_PLUGINS);
+
+    for (const entry of [
+      /s3 +.*S3/,
+      /gs +.*Google/,
+      /sqs +.*SQS/,
+      /sns +.*SNS/,
+      /postgres +PostgreSQL tables/,
+      /mysql +MySQL tables/,
+    ])
+      expect(stdout).toMatch(new RegExp(`^ {2}${entry.source}`, "m"));
+    expect(stdout).not.toMatch(/\b(?:aws|sqlx|inputs?|outputs?|sinks?|middlewares?)\b/);
   });
 
   it("prints endpoints and middlewares as JSON", async () => {
@@ -41,7 +54,7 @@ describe("mqb describe", () => {
   it("prints one line per parameter of a middleware", async () => {
     const { stdout } = await folder.mqb(["describe", "retry", "--all"]);
     expect(stdout).toMatch(
-      /^retry \(middleware\): .*\n\n {2}examples:\n {4}# .*\n {4}mqb copy .*^ {2}after a uri: +\|retry\n/ms,
+      /^retry \(step\): .*\n\n {2}examples:\n {4}# .*\n {4}mqb copy .*^ {2}after a uri: +\|retry\n/ms,
     );
     expect(stdout).toMatch(/^ {4}max_attempts .*\(integer.*, default 3\)$/m);
   });
@@ -51,6 +64,8 @@ describe("mqb describe", () => {
     ["mariadb", "mariadb", "sqlx"],
     ["rabbitmq", "rabbitmq", "amqp"],
     ["s3://", "s3", "object_store"],
+    ["object_store", "s3", "object_store"],
+    ["aws", "aws", "aws"],
     ["csv", "file", "file"],
     ["mongo", "mongodb", "mongodb"],
   ])("finds one endpoint for %s, with the common options first", async (name, scheme, endpoint) => {

@@ -32,7 +32,7 @@ it("rejects an unknown option of a middleware while other plugins are not loaded
 
 it("rejects an option of the other side", async () => {
   const { code, stderr } = await copy("in.jsonl", "out.jsonl?read_from_tail=true");
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/"read_from_tail".*only on an input.*mqb describe file/)]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/"read_from_tail".*only on a source.*mqb describe file/)]);
 });
 
 it("leads from an unknown flag to the options of endpoints", async () => {

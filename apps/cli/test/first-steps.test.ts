@@ -10,7 +10,7 @@ describe("common first steps", () => {
   it("mqb without arguments or a configuration prints the help and exits", async () => {
     const { code, stdout, stderr } = await folder.mqb([]);
     expect(code).toBe(2);
-    expect(stdout).toContain("mqb copy orders.csv orders.jsonl");
+    expect(stdout).toContain("Usage: mqb <command>");
     expect(stderr).toContain("no configuration found");
   });
 

@@ -22,5 +22,5 @@ it.each([
 
 it("the help lists the commands whose packages are missing", async () => {
   const { stdout } = await folder.mqb(["--help"]);
-  for (const command of ["verify", "mcp"]) expect(stdout).toMatch(new RegExp(`^ +${command} `, "m"));
+  for (const command of ["verify", "mcp"]) expect(stdout).toMatch(new RegExp(`^More: .* ${command},`, "m"));
 });

@@ -95,7 +95,10 @@ describe("a short route", () => {
   });
 
   it.each([
-    [["explain"], /file at from:.*\n.*filter at steps\[0\].filter:.*\n.*at steps\[1\].deduplication:.*\n.*file at to:/],
+    [
+      ["explain"],
+      /source .*\(from\)\n.*filter +\(steps\[0\].filter\).*\n.*\(steps\[1\].deduplication\).*\n.*target .*\(to\)/,
+    ],
     [["doctor"], /ok +from /],
     [["run", "--dry-run", "--json"], /"sink": "to"/],
     [["config", "show"], /routes.a.steps\[0\].filter/],

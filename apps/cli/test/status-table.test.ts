@@ -16,7 +16,11 @@ it.each([
 
 it("has a row for each route, and one for a process without routes", () => {
   const entity = { id: "orders", label: "orders", summary: { ...RUNNING, pending: 3, capacity: 10 } };
-  const route = { ...entity, input: { ...entity, endpoint: "kafka" }, output: { ...entity, endpoint: "file" } };
+  const route = {
+    ...entity,
+    input: { ...entity, endpoint: "kafka" },
+    output: { ...entity, endpoint: "sqlx", scheme: "postgres" },
+  };
   const record = (pid: number, routes: InstanceRecord["routes"]): InstanceRecord => ({
     ...{ schema_version: 1, kind: "cli", application_version: "1", started_at_ms: 0, last_seen_at_ms: 0 },
     ...{ instance_id: "", pid, workspace_id: "", workspace_label: "w", consumers: [], publishers: [], routes },
@@ -26,7 +30,7 @@ it("has a row for each route, and one for a process without routes", () => {
     .split("\n");
   expect(lines.map((line) => line.split(/ {2,}/))).toEqual([
     ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PENDING", "UPTIME"],
-    ["cli w [1]", "orders", "kafka -> file", "running", "-", "2.0/s", "8", "3/10", "4s"],
+    ["cli w [1]", "orders", "kafka -> postgres", "running", "-", "2.0/s", "8", "3/10", "4s"],
     ["cli w [2]", "-", "-", "idle", "-", "-", "-", "-", "4s"],
   ]);
 });

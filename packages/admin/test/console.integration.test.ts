@@ -50,7 +50,7 @@ it("shows why a sink fails, its recovery, and the route's steps; pauses and resu
   await page.getByRole("cell", { name: /Unhealthy.*HTTP 503/ }).waitFor();
   await expectAccessible(page);
   await click("link", "orders");
-  await shows(/The output has been failing since/);
+  await shows(/The target has been failing since/);
   await page.locator(".step.failing", { hasText: "http" }).waitFor();
   sink.status = 200;
   await expect.poll(() => sink.accepted).toEqual(["first"]);

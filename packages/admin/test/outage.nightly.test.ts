@@ -133,10 +133,10 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   await click("link", "Overview");
   await reports.proxy.refuse();
   reports.proxy.disconnect();
-  await shows(/The output has been failing since/);
+  await shows(/The target has been failing since/);
   await shows(/Next retry in/);
   await shows("1 route failing");
-  expect(await page.locator(".step.failing").textContent()).toMatch(/sqlx.*table: orders/);
+  expect(await page.locator(".step.failing").textContent()).toMatch(/^target.*postgres:.* orders$/);
   const chart = (name: string) => page.getByRole("region", { name, exact: true }).locator("header").textContent();
   const lag = async () => numberIn(/([\d.]+K?) messages/.exec(`${await chart("Lag")}`)?.[1]);
   await expect.poll(lag, WAIT).toBeGreaterThan(100);

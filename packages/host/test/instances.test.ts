@@ -44,7 +44,9 @@ const status = (over: Partial<RouteStatus> = {}, received = 0): RouteStatus => (
   inFlight: { batches: 0, bytes: 0 },
   ...over,
 });
-const reported = (one: RouteStatus) => [{ status: one, input: "kafka", output: "file" }];
+const reported = (one: RouteStatus) => [
+  { status: one, input: { type: "kafka", scheme: "kafka" }, output: { type: "sqlx", scheme: "postgres" } },
+];
 
 function lease(clock: FakeClock, over: { routes?: () => ReturnType<typeof reported>; showErrors?: boolean } = {}) {
   return announceInstance({
@@ -93,7 +95,7 @@ describe("a record", () => {
     expect(record!.routes[0]).toMatchObject({
       label: "orders",
       input: { endpoint: "kafka" },
-      output: { endpoint: "file" },
+      output: { endpoint: "sqlx", scheme: "postgres" },
     });
     const [file] = readdirSync(folder);
     expect(statSync(join(folder, file!)).mode & 0o777).toBe(0o600);

@@ -1,4 +1,4 @@
-import { type Side, storeScheme } from "@mqb/sdk";
+import type { Side } from "@mqb/sdk";
 import {
   type CopyDefinition,
   type CopyRequest,
@@ -8,6 +8,7 @@ import {
   restartDefault,
   tableTraits,
 } from "@mqb/sdk/commands";
+import { isStateStore } from "./checkpoint/checkpoint.ts";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { cursorTable } from "@mqb/sdk/unstable";
 import { DEFAULT_SLOT, slotEffect } from "./change-capture.ts";
@@ -173,7 +174,7 @@ function scan(config: RawConfig, { peek }: CopyRequest): CopySource {
 
 function cursor(config: RawConfig, request: CopyRequest): CopySource {
   const { table, cursor_id: id, checkpoint_store: store } = config;
-  const isExternal = typeof store === "string" && (storeScheme(store) !== undefined || store.endsWith(".json"));
+  const isExternal = isStateStore(store);
   const location = store ?? cursorTable(String(table));
   return {
     config: config["last"] == null ? { cursor_nulls: "auto", ...restartDefault(config, request), ...config } : config,

@@ -1,10 +1,17 @@
-import { type CheckContext, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/core/plugin";
+import {
+  type CheckContext,
+  defineEndpoint,
+  type EndpointHints,
+  type InputCapabilities,
+  type OutputCapabilities,
+} from "@mqb/core/plugin";
 import { withLogin } from "@mqb/net/unstable";
 import { codeOf, resumeCursor } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig, type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";
 import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
 import { check } from "./check/check.ts";
+import { isStateStore } from "./checkpoint/checkpoint.ts";
 import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
 import { copy, traits } from "./copy.ts";
 import { errors, invalidConfig } from "./errors.ts";
@@ -31,8 +38,7 @@ import { withValueFormat } from "./value-format.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
 export const sqlx = defineEndpoint<SqlxConfig>({
-  description:
-    "PostgreSQL, MySQL, MariaDB and SQLite tables: exports, cursors, queues, inserts, upserts, mirrors and lookups",
+  description: "SQL tables: exports, cursors, queues, inserts, upserts, mirrors and lookups",
   schema: sqlxSchema,
   aliases: ["sqlite", "postgres", "postgresql", "mysql", "mariadb"],
   aliasConfig: (written, side) =>
@@ -204,9 +210,12 @@ function isUpsert({ columns, key, on_conflict }: SqlxConfig): boolean {
   return columns != null && (keyNames(key).length > 0 || on_conflict === "update");
 }
 
-function scalingOf(config: SqlxConfig): { readonly scaling?: "standby" | "shared" } {
+function scalingOf(config: SqlxConfig): EndpointHints {
   if (config.publication != null) return { scaling: "standby" };
-  if (config.cursor_column != null) return config.cursor_id == null ? {} : { scaling: "standby" };
+  if (config.cursor_column != null) {
+    const checkpointStore = isStateStore(config.checkpoint_store) ? config.checkpoint_store : undefined;
+    return config.cursor_id == null ? {} : { scaling: "standby", checkpointStore };
+  }
   if (isOutbox(config)) return config.peek ? {} : { scaling: "standby" };
   return config.delete_after_read && isQueue(config) && !config.peek ? { scaling: "shared" } : {};
 }

@@ -67,7 +67,13 @@ export const aggregate = defineMiddleware({
     return aggregateOutput(await open(settings, context, stops), context);
   }),
   check,
-  commands: { copy: copyDefaults },
+  commands: {
+    copy: copyDefaults,
+    state: ({ store, consistency }: AggregateSettings) => ({
+      store: consistency === "single_writer" ? undefined : (store ?? undefined),
+      consequence: "each process aggregates only its own messages",
+    }),
+  },
 });
 
 /** A route keeps its states in a file, and a copy in memory. */

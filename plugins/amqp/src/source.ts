@@ -7,7 +7,9 @@ import {
   sessionKey,
   type Source,
   type SourceBacklog,
+  storeScheme,
 } from "@mqb/sdk";
+import { isRoutePosition } from "@mqb/sdk/commands";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
 import { ANY_QUEUE_OFFSETS, type Config } from "./config.ts";
@@ -28,10 +30,14 @@ export const source: Source<Config, Client> = {
     (typeof stream_offset === "number" && no_declare_queue && !subscribe_mode) ||
     "a received message is requeued as redelivered, which counts toward a delivery limit",
   capabilities,
-  hints({ subscribe_mode, checkpoint_store, peek: isPeek }) {
-    if (subscribe_mode) return { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" };
-    if (isPeek) return {};
-    return { scaling: checkpoint_store == null ? "shared" : "standby" };
+  hints(config) {
+    if (config.subscribe_mode)
+      return { durableSetting: "subscribe_mode: false", ephemeralSetting: "subscribe_mode: true" };
+    if (config.peek) return {};
+    if (!isConfiguredAsStream(config)) return { scaling: "shared" };
+
+    const { checkpoint_store: checkpointStore } = config;
+    return checkpointStore == null ? {} : { scaling: "standby", checkpointStore };
   },
   checkpoint: (config, context, connect) => stream.checkpoint?.(config, context, connect),
   resume(written, id, store) {
@@ -59,6 +65,15 @@ export const source: Source<Config, Client> = {
     return await reader.open(config, context, connected);
   },
 };
+
+/** Whether the options show that the queue is a stream queue. Its real type is known only after connecting. */
+function isConfiguredAsStream({ arguments: declared, stream_offset, cursor_id, checkpoint_store }: Config): boolean {
+  if (declared?.["x-queue-type"] === "stream" || !ANY_QUEUE_OFFSETS.includes(stream_offset)) return true;
+  if (cursor_id == null || checkpoint_store == null) return false;
+
+  // A short route gets a checkpoint file for every type of queue, so only another checkpoint is the user's choice.
+  return !isRoutePosition(cursor_id) || storeScheme(checkpoint_store) !== "file";
+}
 
 /** Counts the ready messages of the queue and those that this route holds. A stream queue has no backlog per reader. */
 export async function backlog(context: BacklogContext<Config, Client>): Promise<SourceBacklog | undefined> {

@@ -49,7 +49,7 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
     advances: cursor_id != null && checkpoint_store != null,
   }),
   hints: ({ cursor_id, checkpoint_store }) =>
-    cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
+    cursor_id != null && checkpoint_store != null ? { scaling: "standby", checkpointStore: checkpoint_store } : {},
   resume(written, id, store) {
     if (id === undefined) return resumeCursor(written, id);
     if (written["cursor_column"] == null)

@@ -73,7 +73,7 @@ declare module "@mqb/core/plugin" {
 }
 
 export const compression = defineMiddleware({
-  description: "Compresses each payload on an output and decompresses it on an input",
+  description: "Compresses each payload for a target, and decompresses it from a source",
   schema: compressionSchema,
   readOnly: true,
   commands: { role: "codec" },

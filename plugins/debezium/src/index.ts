@@ -56,7 +56,8 @@ const plugin: Plugin = definePlugin({
   ],
   middlewares: {
     debezium: defineMiddleware({
-      description: "Decodes Debezium's envelope into change events on an input, and encodes change events on an output",
+      description:
+        "Decodes Debezium's envelope from a source into change events, and encodes change events for a target",
       schema,
       readOnly: true,
       commands: { role: "codec" },

@@ -60,6 +60,10 @@ export const deduplication = defineMiddleware({
       },
     ],
     copy: copyDefaults,
+    state: ({ store, sled_path }: DeduplicationSettings) => ({
+      store: store ?? sled_path ?? undefined,
+      consequence: "a duplicate that reaches another process is delivered again",
+    }),
   },
   readOnly: true,
   effects: ({ key }) => ({ removesDuplicates: true, changeHazard: changeHazardOf(key) }),

@@ -57,7 +57,7 @@ declare module "@mqb/core/plugin" {
 const VERIFIED_KEYS = sessionKey<Set<string>>("verified keys");
 
 export const encryption = defineMiddleware({
-  description: "Encrypts each payload on an output, and decrypts it on an input; metadata stays readable",
+  description: "Encrypts each payload for a target, and decrypts it from a source; metadata stays readable",
   schema: encryptionSchema,
   readOnly: true,
   // Each encryption uses a random nonce.

@@ -45,7 +45,10 @@ export const source: Source<Api, HttpClient> = cursorSource<Api, HttpClient>({
     const resumes = read.stream === "sse" || `${read.path}${read.body}`.includes("{cursor}");
     return { advances, bounded: false, redelivery: resumes ? "durable" : "none" };
   },
-  hints: ({ read }) => (read?.cursor_id != null && read.checkpoint_store != null ? { scaling: "standby" } : {}),
+  hints: ({ read }) =>
+    read?.cursor_id != null && read.checkpoint_store != null
+      ? { scaling: "standby", checkpointStore: read.checkpoint_store }
+      : {},
   checkpoint({ url, read }, context) {
     if (read?.cursor_id == null || read.checkpoint_store == null) return undefined;
     const store = read.checkpoint_store;

@@ -27,7 +27,7 @@ async function probeListener(config: HttpConfig, context: ProbeContext): Promise
   const error = await listenError(address);
   if (!error) results.push({ check: "reachable", ok: true, detail: `${display} is available`, identity });
   else {
-    const hint = "stop the other program, or use another port";
+    const hint = "this is expected if the route is already running; otherwise use another port";
     results.push({
       check: "reachable",
       ok: false,

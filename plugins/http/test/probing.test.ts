@@ -36,7 +36,10 @@ describe("a probe", () => {
 
   it("of a listener reports whether the address is free", async () => {
     await using server = await stub(() => {});
-    expect((await probe("input", { url: `127.0.0.1:${server.port}` }))[0]).toMatchObject({ ok: false });
+    expect((await probe("input", { url: `127.0.0.1:${server.port}` }))[0]).toMatchObject({
+      ok: false,
+      hint: expect.stringContaining("already running"),
+    });
     expect((await probe("input", { url: "127.0.0.1:0" }))[0]).toMatchObject({ ok: true });
     const tls = { required: true, cert_file: "/nowhere.pem", key_file: "/nowhere.key" };
     expect((await probe("input", { url: "127.0.0.1:0", tls }))[0]).toMatchObject({ check: "certificate", ok: false });

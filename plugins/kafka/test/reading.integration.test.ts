@@ -61,6 +61,7 @@ await withKafka(() => {
       await expect.poll(() => sink.inFlight).toBe(1);
       await produce(topic, [{ value: "b" }]);
       await expect.poll(() => route.status().input?.pending).toBe(2);
+      expect(route.status().input?.capacity).toBeUndefined();
       sink.release();
       await route.done;
       expect(texts(sink.messages)).toEqual(["a"]);

@@ -98,7 +98,9 @@ export const source: Source<Config, MongoClient> = {
   readOnly: true,
   hints(config) {
     if (!usesChangeStream(config)) return modeOf(config) === "delete" ? { scaling: "shared" } : {};
-    return config.cursor_id ? { scaling: "standby" } : { durableSetting: "cursor_id" };
+    if (!config.cursor_id) return { durableSetting: "cursor_id" };
+
+    return { scaling: "standby", checkpointStore: isStoredInSource(config) ? undefined : config.checkpoint_store };
   },
   open: (config, context, connect) => adapterOf(config).open(config, context, connect),
   checkpoint: checkpointOf,

@@ -37,7 +37,7 @@ export const source = cursorSource<Config, Client>({
   },
   readOnly: true,
   hints: ({ cursor_id, checkpoint_store }) =>
-    cursor_id != null && checkpoint_store != null ? { scaling: "standby" } : {},
+    cursor_id != null && checkpoint_store != null ? { scaling: "standby", checkpointStore: checkpoint_store } : {},
   resume(written, id, targetStore) {
     const { cursor_id: _id, checkpoint_store: store, ...rest } = written;
     if (id === undefined) return rest;

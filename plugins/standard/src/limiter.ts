@@ -51,6 +51,7 @@ export const limiter = defineMiddleware({
         command: 'mqb copy orders.jsonl "$API/orders|limiter?messages_per_second=50"',
       },
     ],
+    state: () => ({ consequence: "each process has its own limit" }),
   },
   schema: limiterSchema,
   readOnly: true,

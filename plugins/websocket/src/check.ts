@@ -68,6 +68,6 @@ async function probeAddress(settings: WebSocketSettings): Promise<ProbeResult> {
   const identity = `websocket ${target}`;
   const error = await listenError(listenAddress(settings.url));
   if (!error) return { check: "free", ok: true, detail: `${target} is available`, identity };
-  const hint = "use another port; this is expected while the route itself is running";
+  const hint = "this is expected if the route is already running; otherwise use another port";
   return { check: "free", ok: false, detail: `${target}: ${describeError(error)}`, hint, identity };
 }

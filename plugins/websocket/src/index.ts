@@ -25,7 +25,7 @@ export type { WebSocketConfig } from "./config.ts";
 
 // `defineConnector` expects one kind of client, but an input can be a server.
 const websocket = defineEndpoint<WebSocketSettings>({
-  description: "WebSocket: the input is a server or a client and can reply; the output is a client",
+  description: "WebSocket: a source is a server or a client and can reply; a target is a client",
   schema: websocketSchema,
   input,
   output: {

@@ -24,7 +24,7 @@ it("runs once on demand, and then each time in one of two processes", async () =
   const orders = () => readFileSync(`${dir.path}/orders.jsonl`, "utf8");
   await dir.write("mqb.yaml", CONFIG);
   await dir.write("prices.csv", "sku,cents\na,1\nb,2\n");
-  expect((await succeed(command("explain"))).stdout).toMatch(/next times: \S+ 03:00:00, .*One replica runs/s);
+  expect((await succeed(command("explain"))).stdout).toMatch(/next times: \S+ 03:00:00, .*one process runs/s);
   await succeed(command("--drain"));
   expect([orders(), await postgres.run("TABLE prices")]).toEqual(['{"id":1}\n', ["a,1", "b,2"]]);
 

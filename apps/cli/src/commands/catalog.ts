@@ -17,7 +17,7 @@ const BRIEF_COMMANDS = 3;
 
 export const list = defineCommand({
   name: "list",
-  summary: "List the installed endpoints and middlewares",
+  summary: "List sources, targets and steps",
   options: OPTIONS,
   examples: ["mqb list"],
   async run({ host, output }) {
@@ -32,7 +32,7 @@ export const list = defineCommand({
       return [
         ...[...new Set(endpoints.map(({ category }) => category))].flatMap((name) => section(name, inCategory(name))),
         ...section(
-          "middlewares",
+          "steps",
           middlewares.map(({ name, summary }) => [name, summary]),
         ),
         "Run `mqb describe NAME` for the examples and options of an entry.",
@@ -43,8 +43,9 @@ export const list = defineCommand({
 
 export const describe = defineCommand<{ readonly all?: true }>({
   name: "describe",
-  summary: "Show examples and options of an endpoint or middleware",
-  arguments: [new Argument("<name>", "a URI scheme, an alias, an endpoint type or a middleware; see `mqb list`")],
+  summary: "Show the options and examples of one of them",
+  description: "It describes a source, target or step that `mqb list` shows.",
+  arguments: [new Argument("<name>", "a name from `mqb list`, or another URI scheme or endpoint type")],
   options: [new Option("--all", "show every example and option, with types and defaults"), ...OPTIONS],
   examples: ["mqb describe postgres", "mqb describe csv --all", "mqb describe retry --json"],
   async run({ args: [name = ""], options, host, output, runtime }) {
@@ -75,7 +76,7 @@ function pagesOf({ endpoints, middlewares }: Catalog): Page[] {
       const unknown = unknown_params === "rejected" ? "" : "passed to the driver or server, if it accepts them";
       const details = {
         example: entry.examples.length > 0 ? "" : example,
-        endpoint,
+        "type in mq-bridge syntax": endpoint,
         category,
         aliases: aliases.join(", "),
         "other parameters": unknown,
@@ -84,7 +85,7 @@ function pagesOf({ endpoints, middlewares }: Catalog): Page[] {
     }),
     ...middlewares.map((entry) => ({
       ...entry,
-      title: `${entry.name} (middleware): ${entry.summary}`,
+      title: `${entry.name} (step): ${entry.summary}`,
       syntax: { "after a uri": entry.spec },
     })),
   ];

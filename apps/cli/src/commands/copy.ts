@@ -35,10 +35,10 @@ const CLEAR_LINE = "\r\x1b[K";
 
 export const copy = defineCommand<CopyOptions>({
   name: "copy",
-  summary: "Copy messages from one endpoint to another",
+  summary: "Copy from a source to a target, without a configuration file",
   description: `Reads everything that exists in the source and writes it in plain form. Files, tables, collections and downloads are read once; brokers are followed unless you pass --drain, --peek or --last. A copy that consumes its source says so first.
 
-An endpoint is a path or a URI: \`scheme:rest[?option=value&...][|middleware[?option=value&...]]...\`. \`mqb list\` shows the schemes, and \`mqb describe NAME\` the examples and options of one. Middlewares run from left to right, except that retry, timeout and dlq always wrap the write. Set a nested option with a dot (\`csv.encoding=latin1\`) or as JSON.
+An endpoint is a path or a URI: \`scheme:rest[?option=value&...][|step[?option=value&...]]...\`. \`mqb list\` shows the schemes, and \`mqb describe NAME\` the examples and options of one. Steps run from left to right, except that retry, timeout and dlq always wrap the write. Set a nested option with a dot (\`csv.encoding=latin1\`) or as JSON.
 
 The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optionally followed by .gz, .zst or .lz4, or .parquet. CSV takes options such as \`?csv.separator=;&csv.header=false&csv.decimal=,&csv.date_format=DD.MM.YYYY\`. A target folder takes a format, as in \`out/?format=parquet&roll_rows=1000\`. A target path that has content requires --overwrite or --append. \`-\` is standard input or output, with one payload per line. A \`file:\` URI reads and writes message envelopes with ids and metadata, follows the file and appends.
 
@@ -80,10 +80,10 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
     ),
     integerOption("--batch-size <n>", "messages per batch (default: the target's preference, or 1024)", 1, 100_000_000),
     new Option("--resume", "continue the previous copy with the same source, target and filter; not for local files"),
-    new Option("--no-resume", "neither read nor store the source's position"),
+    new Option("--no-resume", "neither read nor store a checkpoint"),
     new Option(
       "--on-error <policy>",
-      "drop a rejected row, or fail and leave it at the source (default: fail if the source consumes it or stores a position)",
+      "drop a rejected row, or exit without acknowledging it (default: fail if the source consumes it or stores a checkpoint)",
     ).choices(["drop", "fail"]),
     integerOption(
       "--startup-timeout <secs>",
@@ -92,23 +92,15 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
       86_400,
     ),
     SHUTDOWN_OPTION,
-    new Option("--route-defaults", "give both URIs mq-bridge's defaults, and run their middlewares from right to left"),
+    new Option("--route-defaults", "give both URIs mq-bridge's defaults, and run their steps from right to left"),
     new Option("-v, --verbose", "log at the info level"),
     PLUGIN_OPTION,
   ],
   examples: [
     "mqb copy orders.csv orders.jsonl",
     "mqb copy orders.csv 'postgres://localhost/shop?table=orders|edit?rename.price=amount'",
-    "mqb copy 'people.jsonl|flatten' 'people.csv|edit?mask=card&compute.age=2026-born&set.loaded_at=${gen:now}'",
-    "mqb copy 'orders.jsonl|deduplication?key=id' 'out.jsonl|limiter?messages_per_second=10'",
     "mqb copy 'mongodb://localhost/shop?collection=people' s3://lake/people.parquet",
-    "mqb copy orders.csv priced.jsonl --handler ./price.ts",
     "mqb copy kafka://localhost:9092/orders - --last 5",
-    "mqb copy 'amqp://localhost?queue=orders' - --peek",
-    "mqb copy events.jsonl 'kafka://localhost:9092/events?key=${payload:id}'",
-    'mqb copy \'https://api.example/search?headers.x-key=KEY#body={"q":"tea"}\' found.csv',
-    "mqb copy 'https://api.example/price?polling_interval_ms=60000' prices.csv",
-    "producer | mqb copy - 'log.txt|retry?max_attempts=5|dlq?endpoint=file:rejected.jsonl'",
   ],
   async run({ args, options, host, output, runtime }) {
     const { filter, handler, limit, wait, concurrency, resume } = options;

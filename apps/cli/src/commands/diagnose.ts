@@ -2,16 +2,17 @@ import { type OutputOf, operations } from "@mqb/host";
 import { Argument, Option } from "commander";
 import { CONFIG_OPTIONS, defineCommand, integerOption, JSON_OPTION } from "../command.ts";
 import { EXIT, exitCodeFor } from "../exit.ts";
-import { indent, plural } from "../format.ts";
+import { columns, indent, plural } from "../format.ts";
 
 type DoctorRoute = OutputOf<typeof operations.doctor>["routes"][number];
 type ExplainedRoute = OutputOf<typeof operations.explain>["routes"][number];
+type Step = NonNullable<ExplainedRoute["explanation"]>["steps"][number];
 
 const ROUTES = new Argument("[route...]", "route names (default: all enabled routes)");
 
 export const check = defineCommand<{ readonly strict?: true }>({
   name: "check",
-  summary: "Validate a configuration without connecting",
+  summary: "Find mistakes in the configuration, without connecting",
   description: "Checks every enabled route against the installed plugins, and lists all problems with their location.",
   options: [...CONFIG_OPTIONS, new Option("--strict", "also fail on warnings"), JSON_OPTION],
   examples: ["mqb check mqb.yaml", "mqb check mqb.yaml --strict --json"],
@@ -35,9 +36,9 @@ export const check = defineCommand<{ readonly strict?: true }>({
 
 export const doctor = defineCommand<{ readonly timeout?: number }>({
   name: "doctor",
-  summary: "Probe the endpoints and state stores of the routes",
+  summary: "Test the connections",
   description:
-    "Checks connectivity, credentials, permissions, the existence of topics, tables and files, clock skew, and whether a route reads its own output. Nothing is written or consumed.",
+    "Checks connectivity, credentials, permissions, the existence of topics, tables and files, clock skew, and whether a route reads from its own target. Nothing is written or consumed.",
   arguments: [ROUTES],
   options: [
     ...CONFIG_OPTIONS,
@@ -69,8 +70,8 @@ export const doctor = defineCommand<{ readonly timeout?: number }>({
 });
 
 function renderProbes({ name, problems, targets }: DoctorRoute): string[] {
-  const lines = targets.flatMap(({ path, name: type, probed, checks }) => {
-    if (!probed) return `?     ${path}: not probed: ${type} has no probe`;
+  const lines = targets.flatMap(({ path, name: scheme, probed, checks }) => {
+    if (!probed) return `?     ${path}: not probed: ${scheme} has no probe`;
     return checks.flatMap(({ check, ok, detail, hint }) => [
       `${ok ? "ok    " : "FAILED"} ${path} ${check}: ${detail}`,
       ...(hint === undefined || ok ? [] : [`      ${hint}`]),
@@ -81,9 +82,9 @@ function renderProbes({ name, problems, targets }: DoctorRoute): string[] {
 
 export const explain = defineCommand<{ readonly expand?: true }>({
   name: "explain",
-  summary: "Describe how a route processes a message, and its delivery guarantee",
+  summary: "Show a route's steps and delivery guarantee",
   description:
-    "Lists the steps in execution order, what can be duplicated or lost, and the behavior on drain, stop and reconnect. Nothing is opened.",
+    "Lists the steps in execution order, what happens when a message fails, what can be duplicated or lost, and whether several processes can run the route. Nothing is opened.",
   arguments: [ROUTES],
   options: [...CONFIG_OPTIONS, new Option("--expand", "print the routes in the long form, as YAML"), JSON_OPTION],
   examples: ["mqb explain mqb.yaml orders", "mqb explain mqb.yaml --expand"],
@@ -101,13 +102,19 @@ export const explain = defineCommand<{ readonly expand?: true }>({
   },
 });
 
-const VERBS = {
-  source: "is read from",
-  middleware: "passes",
-  handler: "is handled by",
-  sink: "is written to",
-  nested: "may go to",
-} as const;
+const ROLES = { source: "source", middleware: "step", handler: "handler", sink: "target", nested: "" };
+
+/** One row for each part of the route: its number, its role, its name and where it is configured. */
+function renderPath(steps: readonly Step[]): string[] {
+  let number = 0;
+  const rows = steps.map(({ kind, name, path, text, label }) => [
+    kind === "nested" ? "" : `${++number}.`,
+    ROLES[kind],
+    label ?? name,
+    label === undefined ? `(${path}) ${text}` : `(${path})`,
+  ]);
+  return columns(rows);
+}
 
 function renderExplanation({ name, problems, explanation }: ExplainedRoute): string[] {
   const section = (title: string, lines: readonly string[]): string[] => indent([title, ...indent(lines), ""]);
@@ -121,26 +128,19 @@ function renderExplanation({ name, problems, explanation }: ExplainedRoute): str
       ),
     ];
   const { description, steps, guarantee } = explanation;
-  let number = 0;
-  const path = steps.map((step) => {
-    return `${step.kind === "nested" ? "     " : `${++number}. `}${VERBS[step.kind]} ${step.name} at ${step.path}: ${step.text}`;
-  });
-  path.push(`${++number}. is acknowledged at the source`);
-  const onFailure = steps.filter((step) => step.kind === "middleware" && step.side === "output").toReversed();
-  if (onFailure.length > 0)
-    path.push(`A failed send returns through ${onFailure.map((step) => step.name).join(", then ")}.`);
   const required = guarantee.required === null ? "" : ` (required: ${guarantee.required})`;
   return [
     `route ${name}${description && `: ${description}`}`,
     "",
-    ...section("A message", path),
+    ...section("Message path", renderPath(steps)),
     ...(explanation.notices.length > 0 ? section("At startup", explanation.notices) : []),
     ...section("Guarantee", [`${guarantee.level}${required}: ${guarantee.reason}.`]),
     ...section("Order", explanation.order),
+    ...section("Failures", explanation.failures),
     ...section("What can be duplicated", explanation.duplicated),
     ...section("What can be lost", explanation.lost),
     ...(explanation.schedule ? section("Schedule", explanation.schedule) : []),
-    ...section("Drain", explanation.drain),
+    ...section("End", explanation.drain),
     ...section("Stop", explanation.stop),
     ...section("Reconnect", explanation.reconnect),
     ...section("Scaling", [explanation.scaling.text]),

@@ -14,7 +14,7 @@ import { status } from "./status.ts";
 import { test } from "./test.ts";
 import { verify } from "./verify.ts";
 
-/** In the order of the help. */
+/** In the order of the reference page. */
 export const COMMANDS: readonly CommandDefinition[] = [
   run,
   copy,
@@ -40,8 +40,8 @@ export const COMMANDS: readonly CommandDefinition[] = [
   checkpointSet,
   stateCheck,
   stateRepair,
-  verify,
   schema,
+  verify,
   toCli,
   mcp,
   completion(() => COMMANDS),

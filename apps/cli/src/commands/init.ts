@@ -19,7 +19,7 @@ const MAX_ATTEMPTS = 3;
 
 export const init = defineCommand<InitOptions>({
   name: "init",
-  summary: "Write a commented configuration with one route",
+  summary: "Create a configuration file",
   description:
     "On a terminal, missing options are prompted for. `${NAME}` in a URI remains a reference to the environment variable, and secrets in a URI are replaced by such references.",
   options: [

@@ -41,12 +41,13 @@ const HEADER = [
 ];
 /** Omitted in this order until the table fits. STATE also has any role other than `leader`. */
 const OPTIONAL_COLUMNS = ["IN FLIGHT", "IN/S", "ROLE", "FLOW", "DELIVERED"];
+const PART_NAMES = { input: "source", handler: "handler", output: "target" };
 const MIN_NAME_LENGTH = 8;
 const COMPACT = { notation: "compact", maximumFractionDigits: 1 } as const;
 
 export const top = defineCommand<{ readonly interval?: number; readonly once?: true; readonly pid?: number }>({
   name: "top",
-  summary: "Show the throughput, lag and errors of running routes",
+  summary: "Watch throughput, lag and errors",
   description:
     "It shows every `mqb run` of this user on this machine. On a terminal it refreshes until Ctrl-C; otherwise it prints once, after measuring for one interval. LAG is in messages or bytes, AGE is that of the oldest undelivered message, and DEAD counts the dead letters that wait for a replay. Columns that do not fit the terminal, or else COLUMNS (default: 80), are omitted.",
   options: [
@@ -81,9 +82,9 @@ export const tap = defineCommand<{
   readonly pid?: number;
 }>({
   name: "tap",
-  summary: "Print a sample of the messages of a running route",
+  summary: "Print live messages",
   description:
-    "It shows messages after the input middlewares, at most 50 per second and the first 16 KiB of each. The route never waits for it. Control characters are escaped, and binary payloads are shown as base64.",
+    "It shows a sample of a running route's messages, after the steps that `mqb explain --expand` lists under `input`: at most 50 per second and the first 16 KiB of each. The route never waits for it. Control characters are escaped, and binary payloads are shown as base64.",
   arguments: [new Argument("<route>", "the route's name")],
   options: [
     integerOption("--limit <n>", "exit after this many messages", 1),
@@ -198,7 +199,7 @@ function cellsOf(route: ReturnType<typeof withRates>[number]["routes"][number]):
     value?.toLocaleString("en-US", value < 1e6 ? { maximumFractionDigits: value < 10 ? 1 : 0 } : COMPACT) ?? "-";
   return [
     oneLine(route.name, 40),
-    input && output ? `${input.type} -> ${output.type}` : "-",
+    input && output ? `${input.scheme} -> ${output.scheme}` : "-",
     stateOf(route),
     route.role,
     number(route.received_per_second),
@@ -222,7 +223,7 @@ function notesOf({ schedule, error, failure, input }: RouteStatus, now: number):
   for (const { name, copied_rows: copied, estimated_rows: estimate } of input?.tables ?? [])
     if (copied !== undefined) notes.push(`copying ${name}: ${copied}${estimate ? ` of about ${estimate}` : ""} rows`);
   if (!failure) return error === undefined ? notes : [...notes, error];
-  const { step = "route", middleware = step, since_ms: since, next_retry_at_ms: next } = failure;
+  const { step, middleware = step ? PART_NAMES[step] : "route", since_ms: since, next_retry_at_ms: next } = failure;
   const retry = next === undefined ? "" : `, next retry in ${formatDuration(next - now + 999)}`;
   return [...notes, `${middleware} failing for ${formatDuration(now - since)}${retry}: ${error}`];
 }

@@ -26,12 +26,9 @@ const DEFAULT_UI_ADDRESS = "127.0.0.1:9091";
 
 export const run = defineCommand<RunOptions>({
   name: "run",
-  summary: "Run the routes of a configuration",
-  description: `Name the configuration with -c, or pass a .yaml or .yml file as the first argument. The whole configuration is validated before anything is opened. A route whose plugin is not installed fails on its own. A route that cannot connect keeps trying; a drain fails after startup_timeout_ms. Relative paths are resolved against the working directory, except for those under \`plugins\`, which are relative to the file.
-
-mqb exits when all routes have ended. A failed route stays failed until you start it or its configuration changes. SIGINT or SIGTERM stops reading and finishes the batches in flight. After --shutdown-timeout it abandons them, closes the endpoints within 5 s and exits with 1. A second signal exits immediately.
-
-SIGHUP (without a terminal) and --watch reload the configuration and restart only the routes whose configuration or files changed. Listeners stay open, and load renewed certificates by themselves. An invalid configuration is ignored.`,
+  summary: "Run the routes in mqb.yaml",
+  description:
+    "To run another configuration, pass its .yaml or .yml file, or name it with -c. mqb validates the whole file before it connects, and exits when all routes have ended.",
   options: [
     ...CONFIG_OPTIONS,
     new Option("--drain", "end each route when its source is empty; run a scheduled route once, now"),
@@ -49,12 +46,7 @@ SIGHUP (without a terminal) and --watch reload the configuration and restart onl
     integerOption("--limit <n>", "messages per route for --dry-run (default: 10)", 1, 100_000),
     JSON_OPTION,
   ],
-  examples: [
-    "mqb run mqb.yaml",
-    "mqb run mqb.yaml --ui",
-    "mqb run mqb.yaml --drain",
-    "mqb run --config-str '{input: {file: {path: a}}, output: {file: {path: b}}}' --drain",
-  ],
+  examples: ["mqb run mqb.yaml", "mqb run mqb.yaml --ui", "mqb run mqb.yaml --drain"],
   async run(invocation) {
     const { options, host, output, runtime } = invocation;
     if (options.schema !== undefined) {

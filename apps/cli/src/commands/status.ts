@@ -10,9 +10,9 @@ const HEADER = ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PE
 
 export const status = defineCommand<{ readonly watch?: number | false }>({
   name: "status",
-  summary: "Show the routes of this user's running mqb processes",
+  summary: "Show running routes",
   description:
-    "Each process updates a status file every 2 s. Errors are shown only as `error`, unless MQB_STATUS_SHOW_ERRORS=1 is set for both the process and this command.",
+    "It shows the mqb processes of this user on this machine. Each process updates a status file every 2 s. Errors are shown only as `error`, unless MQB_STATUS_SHOW_ERRORS=1 is set for both the process and this command.",
   options: [
     new Option("--watch [secs]", "refresh at this interval; the default on a terminal")
       .preset("1")
@@ -59,11 +59,7 @@ export function describeRuns({ last, next_at_ms: next }: Runs): string {
 function rowsOf(instance: InstanceRecord, now: number): string[][] {
   const { kind, workspace_label, pid, started_at_ms, routes, consumers, publishers } = instance;
   const name = `${kind} ${workspace_label} [${pid}]`;
-  const entries = [
-    ...routes.map((route) => ({ ...route, endpoint: `${route.input.endpoint} -> ${route.output.endpoint}` })),
-    ...consumers,
-    ...publishers,
-  ];
+  const entries = [...routes.map((route) => ({ ...route, endpoint: flowOf(route) })), ...consumers, ...publishers];
   if (entries.length === 0) return [[name, "-", "-", "idle", "-", "-", "-", "-", formatDuration(now - started_at_ms)]];
   const rate = (perSecond: number): string => (perSecond > 0 ? `${perSecond.toFixed(1)}/s` : "-");
   return entries.map(({ label, endpoint, summary }, index) => [
@@ -77,6 +73,10 @@ function rowsOf(instance: InstanceRecord, now: number): string[][] {
     backlog(summary),
     formatDuration(now - (summary.started_at_ms ?? started_at_ms)),
   ]);
+}
+
+function flowOf({ input, output }: InstanceRecord["routes"][number]): string {
+  return `${input.scheme ?? input.endpoint} -> ${output.scheme ?? output.endpoint}`;
 }
 
 export function stateOf(summary: Summary): string {

@@ -11,7 +11,7 @@ const DEFAULT_FILE = "mqb.test.yaml";
 
 export const test = defineCommand({
   name: "test",
-  summary: "Test routes with sample messages, without their servers",
+  summary: "Run sample messages through a route",
   description:
     "Each test lists the input messages and the expected output and dead letters. The middlewares run as configured, while sources, sinks and state stores are replaced. The exit code is 1 if a test fails.",
   arguments: [new Argument("[file...]", `files with tests (default: ${DEFAULT_FILE})`)],

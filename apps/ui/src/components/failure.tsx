@@ -4,8 +4,11 @@ import { isFailing } from "./feedback.tsx";
 
 type Location = Pick<NonNullable<Route["failure"]>, "step" | "middleware">;
 
+const PART_NAMES = { input: "source", handler: "handler", output: "target" };
+
 function nameOf({ step, middleware }: Location): string {
-  return middleware === undefined ? (step ?? "route") : `${middleware.split(".").at(-1)} middleware`;
+  if (middleware !== undefined) return `${middleware.split(".").at(-1)} step`;
+  return step ? PART_NAMES[step] : "route";
 }
 
 /** @param now The server's time, so that the browser's clock does not matter. */

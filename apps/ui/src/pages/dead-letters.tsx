@@ -89,7 +89,7 @@ export function DeadLetters({ name: route }: { name: string }) {
       <ErrorNotice error={action.error ?? (needsPeek ? undefined : list.error)} />
       {needsPeek && (
         <div className="notice warning stack">
-          <p>{list.error?.message}. No letter is lost.</p>
+          <p>{list.error?.message}. No dead letter is lost.</p>
           <div className="toolbar">
             <ActionButton onClick={() => setPeeks(true)}>Read the queue</ActionButton>
           </div>
@@ -100,7 +100,7 @@ export function DeadLetters({ name: route }: { name: string }) {
         (Object.values(list.data.view.filter).some(Boolean) ? (
           <Empty title="No dead letters match" />
         ) : (
-          <Empty title="No dead letters">Messages that fail permanently appear here.</Empty>
+          <Empty title="No dead letters">Messages that cannot be delivered appear here.</Empty>
         ))}
       {list.data && list.data.listing.total > 0 && (
         <>

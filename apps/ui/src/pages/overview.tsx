@@ -11,6 +11,8 @@ import { type Sample, seriesOf } from "../status.ts";
 
 type Step = Result<"routeExplain">["steps"][number];
 
+const STEP_KINDS = { source: "source", middleware: "step", handler: "handler", sink: "target", nested: "endpoint" };
+
 const ROLES = {
   leader: "Leader: this process reads the source.",
   standby: "Standby: another process reads the source, and this one takes over when it stops.",
@@ -57,6 +59,7 @@ export function Overview({ route, history }: { route: Route; history: readonly S
               entries={[
                 ["Guarantee", `${data.guarantee.level.replaceAll("_", " ")}: ${data.guarantee.reason}`],
                 ["Order", data.order.join(" ")],
+                ["Failures", data.failures.join(" ")],
                 ["Duplicates", data.duplicated.join(" ")],
                 ["Scaling", data.scaling.text],
                 ["Role", route.finished ? "None: the route has ended." : ROLES[route.role]],
@@ -93,20 +96,13 @@ function Diagram({ steps, failure }: { steps: readonly Step[]; failure: Route["f
   );
 }
 
-function StepBox({ step: { path, side, kind, name, text, target }, isFailing }: { step: Step; isFailing: boolean }) {
-  const settings = settingsOf(text)
-    ?.split(/, (?=\w+: )/)
-    .filter((setting) => setting !== target);
-  const role = side === "dead_letter" ? "dead letters" : kind;
-  // In a short route, the user has not chosen the side of a step.
-  const position = path.startsWith(side) ? `on ${side}` : "step";
+function StepBox({ step: { path, side, kind, name, text, label }, isFailing }: { step: Step; isFailing: boolean }) {
   return (
     <div className={`step ${kind}${isFailing ? " failing" : ""}`} title={`${path}: ${text}`}>
-      <span className="kind">{kind === "middleware" ? position : role}</span>
+      <span className="kind">{side === "dead_letter" ? "dead letters" : STEP_KINDS[kind]}</span>
       {isFailing && <span className="badge bad">Failing</span>}
       <strong>{name}</strong>
-      {target !== undefined && <code>{visible(target)}</code>}
-      <span className="muted">{settings?.join(", ") ?? text}</span>
+      {label === undefined || label === name ? <span className="muted">{text}</span> : <code>{visible(label)}</code>}
     </div>
   );
 }
@@ -118,9 +114,4 @@ function failingStep(steps: readonly Step[], { step, middleware }: NonNullable<R
     .findLast(({ path }) => `${middleware}.`.startsWith(`${path}.`));
   const kind = step && { input: "source", output: "sink", handler: "handler" }[step];
   return containing ?? steps.find((candidate) => candidate.kind === kind);
-}
-
-/** The identifying settings that follow the description of an endpoint, such as `path: orders.csv`. */
-function settingsOf(text: string): string | undefined {
-  return / \((\w+: .*)\)$/.exec(text)?.[1];
 }

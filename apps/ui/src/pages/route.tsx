@@ -18,7 +18,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
   const hasEnded = ["completed", "stopped", "failed"].includes(state);
   const pauseLabel = paused ? "Resume" : "Pause";
   const toggle = (): void => {
-    const warning = `Start ${name} again? A source without a stored position is read from its beginning.`;
+    const warning = `Start ${name} again? A source without a checkpoint is read from its beginning.`;
     if (!hasEnded) action.run(() => call(paused ? "routeResume" : "routePause", { name }));
     else if (confirm(warning)) action.run(() => call("routeStart", { name }));
   };

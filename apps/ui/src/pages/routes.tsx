@@ -72,7 +72,7 @@ function matches(route: Route, filter: string): boolean {
   const [health] = healthOf(route);
   // Only the start of the health counts, or "healthy" would also find the unhealthy routes.
   if (health.toLowerCase().startsWith(text)) return true;
-  return [route.name, route.input?.type, route.output?.type].some((name) => name?.toLowerCase().includes(text));
+  return [route.name, route.input?.scheme, route.output?.scheme].some((name) => name?.toLowerCase().includes(text));
 }
 
 function RouteRow({ route, history }: { route: Route; history: readonly Sample[] }) {
@@ -84,7 +84,7 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
     <tr>
       <th scope="row">
         <a href={linkTo({ route: name })}>{name}</a>
-        <span className="hint muted">{input && output && `${input.type} → ${output.type}`}</span>
+        <span className="hint muted">{input && output && `${input.scheme} → ${output.scheme}`}</span>
       </th>
       <td className="health">
         <HealthBadge route={route} />

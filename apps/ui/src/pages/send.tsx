@@ -6,13 +6,13 @@ import { visible } from "../format.ts";
 import { linkTo, useAction } from "../hooks.ts";
 
 const OUTCOMES: Record<Result<"routeSend">["outcome"], readonly [tone: string, text: string]> = {
-  delivered: ["good", "Delivered: the output accepted the message."],
-  filtered: ["warning", "Filtered: a middleware removed the message, so it was not delivered."],
+  delivered: ["good", "Delivered: the target accepted the message."],
+  filtered: ["warning", "Filtered: a step removed the message, so it was not delivered."],
   deduplicated: ["warning", "Deduplicated: the message counts as a duplicate, so it was not written."],
   dead_lettered: ["bad", "Dead-lettered: the message was not delivered."],
   dropped: ["bad", "Dropped: the message was not delivered, and is not stored."],
   failed: ["bad", "Failed: the message was not delivered, and is not sent again."],
-  unknown: ["neutral", "Acknowledged. An input middleware replaced the message, so its outcome is unknown."],
+  unknown: ["neutral", "Acknowledged. A step replaced the message, so its outcome is unknown."],
 };
 
 export function Send({ name }: { name: string }) {
@@ -33,7 +33,7 @@ export function Send({ name }: { name: string }) {
         run(() => send(form));
       }}
     >
-      <p className="muted">The message passes through every middleware and is written to the real output.</p>
+      <p className="muted">The message passes through every step and is written to the real target.</p>
       <label>
         Payload
         <textarea name="payload" rows={8} spellCheck={false} placeholder='{"id": 1}' />

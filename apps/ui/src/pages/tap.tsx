@@ -67,7 +67,7 @@ export function Tap({ name }: { name: string }) {
           {following ? "Freeze" : "Follow"}
         </button>
         <span className="muted">
-          A sample after the input middlewares, newest first.
+          A sample after the steps of the source, newest first.
           {skipped > 0 && ` ${plural(skipped, "message")} not ${filter === "" ? "sampled" : "shown"}.`}
         </span>
       </form>

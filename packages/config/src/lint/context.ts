@@ -19,6 +19,7 @@ export interface LintContext {
 
 /** One endpoint or middleware of a route, or its handler. */
 export interface Component {
+  /** How messages name it. For an endpoint this is its URI scheme, so compare `endpoint.type` instead. */
   readonly name: string;
   readonly side: Side;
   /** The path of its configuration, relative to the route. */
@@ -91,14 +92,14 @@ function handlerComponent(route: unknown): Component {
 }
 
 function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: Schemas): EndpointComponent {
-  const { type, side, config, configPath, definition, middlewares } = endpoint;
+  const { scheme, side, config, configPath, definition, middlewares } = endpoint;
   const component = (name: string, path: Path, value: unknown, schema: Parameters<Schemas["of"]>[0]): Component => {
     const written = valueAt(route, path);
     const field = schemas.field(schema);
     return { name, side, path, config: value, written, field, leaves: leavesIn(written, field) };
   };
   return {
-    ...component(type, configPath, config, definition.schema),
+    ...component(scheme, configPath, config, definition.schema),
     endpoint,
     effects: endpoint.effects,
     middlewares: middlewares.map((item) => ({

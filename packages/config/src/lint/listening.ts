@@ -96,7 +96,7 @@ function overlap(a: Address, b: Address): boolean {
 }
 
 function serverOf({ annotation, component }: Listener): string {
-  return annotation.server ?? component.name;
+  return annotation.server ?? component.endpoint.type;
 }
 
 function collide(a: Listener, b: Listener): boolean {

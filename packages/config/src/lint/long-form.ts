@@ -27,7 +27,7 @@ export function shortName({ plan, components }: LintContext): Problem[] {
       if (key === undefined) return [];
 
       const message = `"${component.name}" reads the metadata "${name}", which in a route with input and output is a header that a sender may set`;
-      const hint = `for the value from "${plan.input.type}" write ${key}, as in \${metadata:${key}} or meta["${key}"], or write the route with from and to`;
+      const hint = `for the value from "${plan.input.scheme}" write ${key}, as in \${metadata:${key}} or meta["${key}"], or write the route with from and to`;
       return [problem("warning", "MQB_LINT_SHORT_NAME", path, message, hint)];
     }),
   );

@@ -96,7 +96,7 @@ function shortTimeoutsOf({ middlewares }: EndpointComponent): Problem[] {
         .map(({ component, field, ms }) => `"${component.name}" (${field}: ${ms})`)
         .join(" and ");
       const message = `${limit.field} of "${outer.name}" is ${limit.ms}, and a send may wait that long in ${innerDelays}, so it can time out before it is attempted`;
-      const hint = `raise ${limit.field}, or write "${outer.name}" above the middleware that waits`;
+      const hint = `raise ${limit.field}, or write "${outer.name}" above the step that waits`;
       return [problem("warning", "MQB_LINT_TIMEOUT", [...outer.path, limit.field], message, hint)];
     }),
   );

@@ -18,7 +18,7 @@ export function otherSide({ components }: LintContext): Problem[] {
       const name = formatPath(path.slice(0, 1));
       if (side === undefined || side === component.side || value === field.fallback || reported.has(name)) return [];
       reported.add(name);
-      const message = `"${name}" of "${component.name}" has no effect on an ${component.side}, only on an ${component.side === "input" ? "output" : "input"}`;
+      const message = `"${name}" of "${component.name}" has no effect ${component.side === "input" ? "on a source, only on a target" : "on a target, only on a source"}`;
       const hint = withDescribe(declaredHint(name, component.field) ?? "remove it", component.name);
       return [problem("note", "MQB_LINT_OTHER_SIDE", [...component.path, ...path.slice(0, 1)], message, hint)];
     });
@@ -33,7 +33,7 @@ export function ineffectiveSetting({ endpoints }: LintContext): Problem[] {
       return endpoint.leaves.flatMap(({ path, value, field }) => {
         const reason = path.length === 1 ? disables[String(path[0])] : undefined;
         if (reason === undefined || value === field.fallback || value === "none" || value === false) return [];
-        const message = `"${path[0]}" of "${endpoint.name}" has no effect with the middleware "${middleware.name}": ${reason}`;
+        const message = `"${path[0]}" of "${endpoint.name}" has no effect with the step "${middleware.name}": ${reason}`;
         return [problem("warning", "MQB_LINT_INEFFECTIVE", [...endpoint.path, ...path], message, "use one of the two")];
       });
     }),

@@ -41,7 +41,7 @@ function describeSource(component: EndpointComponent, annotation: SourceAnnotati
   const values = annotation.identifiedBy.map((name) => settingOf(component, name) ?? null);
   if (values.every((value) => value === null || value === "-")) return undefined;
   const strings = values.filter((value) => typeof value === "string");
-  return { ...annotation, key: JSON.stringify([component.name, ...values]), label: `"${strings.join(" ")}"` };
+  return { ...annotation, key: JSON.stringify([component.endpoint.type, ...values]), label: `"${strings.join(" ")}"` };
 }
 
 interface Reader {

@@ -29,13 +29,13 @@ export function deadLetters({ endpoints }: LintContext): Problem[] {
     if (!failed || endpoint.side !== "output" || failed.side !== "output" || !isSame(endpoint, failed)) return [];
     const source = sourceOf(endpoint);
     const target = source ? `${source.label} of "${endpoint.name}"` : `the same "${endpoint.name}"`;
-    const message = `failed messages are sent to ${target}, which is the output that just failed`;
+    const message = `failed messages are sent to ${target}, which is the target that just failed`;
     return [problem("warning", "MQB_LINT_DEAD_LETTERS", endpoint.path, message, "use another target")];
   });
 }
 
 function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
-  if (a.name !== b.name || a.name === "null") return false;
+  if (a.endpoint.type !== b.endpoint.type || a.endpoint.type === "null") return false;
   const source = sourceOf(a);
   return source ? source.key === sourceOf(b)?.key : isDeepStrictEqual(a.config, b.config);
 }
@@ -46,13 +46,13 @@ export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
   return endpoints
     .filter((endpoint) => annotationOf<boolean>(endpoint, "replies") === true)
     .map((endpoint) => {
-      const message = `"${endpoint.name}" replies to the sender, but "${plan.input.type}" does not support replies, so they are dropped`;
+      const message = `"${endpoint.name}" replies to the sender, but "${plan.input.scheme}" does not support replies, so they are dropped`;
       return problem(
         "warning",
         "MQB_LINT_NO_REPLIES",
         endpoint.path,
         message,
-        "use an input that supports replies, such as http",
+        "use a source that supports replies, such as http",
       );
     });
 }
@@ -69,14 +69,15 @@ export function splitWrites({ endpoints, plan }: LintContext): Problem[] {
       a.endpoint.output?.ordered === true && branches.some((b) => a !== b && targetOf(a) === targetOf(b));
     if (!branches.some(conflicts)) return [];
     const message = `several branches of "${splitter.name}" write to the same table: each batch is split by branch, so a delete or update can overtake an earlier change to the same row`;
-    const hint = "use one sink with a key, which applies CDC deletes in order, or set batch_size: 1 and concurrency: 1";
+    const hint =
+      "use one target with a key, which applies CDC deletes in order, or set batch_size: 1 and concurrency: 1";
     return problem("warning", "MQB_LINT_SPLIT_WRITES", splitter.path, message, hint);
   });
 }
 
 function targetOf(component: EndpointComponent): string | undefined {
   const fields = annotationOf<readonly string[]>(component, "target");
-  return fields && JSON.stringify([component.name, ...fields.map((field) => settingOf(component, field))]);
+  return fields && JSON.stringify([component.endpoint.type, ...fields.map((field) => settingOf(component, field))]);
 }
 
 function contains(parent: ResolvedEndpoint, endpoint: ResolvedEndpoint): boolean {

@@ -17,7 +17,7 @@ describe("a secret in the configuration", () => {
   it("is noted in a URL", () => {
     expect(output('{amqp: {url: "amqps://u:hunter2@h"}}')).toEqual([
       expect.stringMatching(
-        /^note MQB_LINT_PLAINTEXT_SECRET .*the password in "url" of "amqp" is written in plain text; write \$\{AMQP_PASSWORD\}/,
+        /^note MQB_LINT_PLAINTEXT_SECRET .*the password in "url" of "amqps" is written in plain text; write \$\{AMQPS_PASSWORD\}/,
       ),
     ]);
   });

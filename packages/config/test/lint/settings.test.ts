@@ -6,7 +6,7 @@ describe("a setting without effect", () => {
     const [item, ...more] = routeLines('input: {kafka: {url: "h:1", topic: t, partition_key: a}}');
     expect(more).toEqual([]);
     expect(item).toMatch(
-      /^note MQB_LINT_OTHER_SIDE .* "partition_key" of "kafka" has no effect on an input, only on an output; remove it; see `mqb describe kafka`$/,
+      /^note MQB_LINT_OTHER_SIDE .* "partition_key" of "kafka" has no effect on a source, only on a target; remove it; see `mqb describe kafka`$/,
     );
   });
 

@@ -11,7 +11,7 @@ describe("dead letters", () => {
   ])("cause a warning if they go to the endpoint that failed: %s", (output, endpoint) => {
     expect(letters(output, endpoint)).toEqual([
       expect.stringMatching(
-        /^warning MQB_LINT_DEAD_LETTERS .*dlq\.endpoint.*which is the output that just failed; use another target$/,
+        /^warning MQB_LINT_DEAD_LETTERS .*dlq\.endpoint.*which is the target that just failed; use another target$/,
       ),
     ]);
   });

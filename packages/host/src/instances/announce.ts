@@ -127,8 +127,8 @@ export function announceRoutes(
       routes: () =>
         routes().map((route) => ({
           status: route.status(),
-          input: route.plan.input.type,
-          output: route.plan.output.type,
+          input: route.plan.input,
+          output: route.plan.output,
         })),
     });
   } catch (error) {

@@ -25,6 +25,7 @@ const entitySchema = z.object({
   id: z.string(),
   label: z.string(),
   endpoint: z.string().describe("The endpoint type"),
+  scheme: z.string().optional().describe("The URI scheme. Absent in the records of mq-bridge."),
   summary: summarySchema,
 });
 
@@ -72,7 +73,7 @@ export function safeLabel(text: string): string {
 
 export function safeEndpoint(text: string): string {
   const name = text.trim().toLowerCase();
-  return /^[a-z0-9_-]{1,64}$/.test(name) ? name : "unknown";
+  return /^[a-z0-9_+-]{1,64}$/.test(name) ? name : "unknown";
 }
 
 export function isFresh({ last_seen_at_ms: seen }: InstanceRecord, now: number): boolean {

@@ -1,12 +1,14 @@
-import type { RouteStatus } from "@mqb/core";
+import type { ResolvedEndpoint, RouteStatus } from "@mqb/core";
 import type { EndpointStatus } from "@mqb/core/plugin";
 import { type EntityRecord, type RouteRecord, type Summary, safeEndpoint, safeLabel } from "./record.ts";
 
-/** The status of a route with its endpoint types. */
+type EndpointKind = Pick<ResolvedEndpoint, "type" | "scheme">;
+
+/** The status of a route with the kinds of its endpoints. */
 export interface ReportedRoute {
   readonly status: RouteStatus;
-  readonly input: string;
-  readonly output: string;
+  readonly input: EndpointKind;
+  readonly output: EndpointKind;
 }
 
 interface Sample {
@@ -28,10 +30,11 @@ export class Snapshots {
     return routes.map(({ status, input, output }) => {
       const summary = this.summary(status, now);
       const label = safeLabel(status.name);
-      const end = (type: string, of: EndpointStatus | undefined): EntityRecord => ({
+      const end = ({ type, scheme }: EndpointKind, of: EndpointStatus | undefined): EntityRecord => ({
         id: label,
         label,
         endpoint: safeEndpoint(type),
+        scheme: safeEndpoint(scheme),
         summary: {
           ...summary,
           healthy: of?.healthy ?? summary.healthy,

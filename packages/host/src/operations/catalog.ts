@@ -35,6 +35,22 @@ const ENDPOINTS_BY_CATEGORY: Readonly<Record<string, readonly string[]>> = {
   structural: ["null", "response", "static", "stream_buffer"],
 };
 
+const SQL_FEATURES = "exports, cursors, queues, inserts, upserts, mirrors and lookups";
+
+/** The schemes that `mqb list` shows for the endpoint types that serve several systems, each with its own summary. */
+const SYSTEMS: ReadonlyMap<string, string> = new Map([
+  ["postgres", `PostgreSQL tables: ${SQL_FEATURES}`],
+  ["mysql", `MySQL tables: ${SQL_FEATURES}`],
+  ["mariadb", `MariaDB tables: ${SQL_FEATURES}`],
+  ["sqlite", `Tables of a SQLite file: ${SQL_FEATURES}`],
+  ["sqs", "Amazon SQS queues"],
+  ["sns", "Amazon SNS topics, as a target"],
+  ["s3", "Objects in Amazon S3 or a compatible store"],
+  ["gs", "Objects in Google Cloud Storage"],
+  ["az", "Objects in Azure Blob Storage"],
+  ["local-store", "A local directory that is read and written like a bucket"],
+]);
+
 const paramsSchema = z.array(
   fieldSchema
     .pick({ type: true, required: true, values: true, default: true, description: true, side: true })
@@ -74,7 +90,7 @@ const catalogSchema = verbatim(
 
 export const catalog = defineOperation({
   name: "catalog",
-  description: "Return all installed endpoints and middlewares with their examples, URI syntax and parameters",
+  description: "Return all installed sources, targets and steps with their examples, URI syntax and parameters",
   mutates: false,
   input: z.strictObject({}),
   output: catalogSchema,
@@ -83,9 +99,9 @@ export const catalog = defineOperation({
 
 export const describe = defineOperation({
   name: "describe",
-  description: "Return the example commands, URI syntax and grouped parameters of an endpoint or middleware",
+  description: "Return the example commands, URI syntax and grouped parameters of a source, target or step",
   mutates: false,
-  input: z.strictObject({ name: z.string().describe("A scheme, alias, endpoint or middleware") }),
+  input: z.strictObject({ name: z.string().describe("A URI scheme, an endpoint type or a step") }),
   output: catalogSchema,
   run: ({ name }, context) => entriesFor(name, context),
 });
@@ -142,33 +158,36 @@ function bestOf(entries: readonly EndpointEntry[], endpoint: string, name: strin
   return same.find(({ scheme }) => scheme === name) ?? same[0];
 }
 
-/** One entry per endpoint. The scheme `name`, or else its first one, names the entry, and the others are aliases. */
 function endpointEntries({ endpoints = {}, schemes = {} }: Plugin, name: string | undefined): EndpointEntry[] {
-  return Object.entries(endpoints).map(([endpoint, definition]) => {
-    const ownSchemes = Object.entries(schemes)
-      .filter(([, scheme]) => scheme.endpoint === endpoint)
-      .sort(([a], [b]) => Number(b === name) - Number(a === name));
-    const [first, ...others] = ownSchemes;
-    const scheme = first?.[0] ?? endpoint;
+  return Object.entries(endpoints).flatMap(([endpoint, definition]) => {
+    const ownSchemes = Object.keys(schemes).filter((scheme) => schemes[scheme]?.endpoint === endpoint);
     const params = paramsOf(definition.schema, sidesOf(definition));
-    const aliases = new Set([...others.map(([alias]) => alias), ...(definition.aliases ?? [])]);
-    return {
-      scheme,
-      endpoint,
-      category: categoryOf(endpoint, definition),
-      summary: definition.description,
-      examples: [...(definition.commands?.examples ?? [])],
-      yaml: endpointExample(
+    const aliases = new Set([...ownSchemes, ...(definition.aliases ?? [])]);
+
+    return entryNames(endpoint, ownSchemes, name).map((scheme) => {
+      const uriForm = ownSchemes.includes(scheme) ? schemes[scheme] : undefined;
+      return {
+        scheme,
         endpoint,
-        definition,
-        ownSchemes.map(([key]) => key),
-      ),
-      aliases: [...aliases].filter((alias) => alias !== scheme),
-      ...(first ? uriSyntax(scheme, first[1], params) : { uri: "", example: "" }),
-      unknown_params: first?.[1].driverParams === undefined ? "rejected" : "driver_option",
-      params,
-    };
+        category: categoryOf(endpoint, definition),
+        summary: SYSTEMS.get(scheme) ?? definition.description,
+        examples: [...(definition.commands?.examples ?? [])],
+        yaml: endpointExample(endpoint, definition, uriForm ? [scheme, ...ownSchemes] : []),
+        aliases: [...aliases].filter((alias) => alias !== scheme && !SYSTEMS.has(alias)),
+        ...(uriForm ? uriSyntax(scheme, uriForm, params) : { uri: "", example: "" }),
+        unknown_params: uriForm?.driverParams === undefined ? "rejected" : "driver_option",
+        params,
+      };
+    });
   });
+}
+
+/** The names of an endpoint's entries: the requested scheme, or one for each of its systems, or its first scheme. */
+function entryNames(endpoint: string, schemes: readonly string[], requested: string | undefined): string[] {
+  if (requested !== undefined && schemes.includes(requested)) return [requested];
+
+  const systems = [...SYSTEMS.keys()].filter((scheme) => schemes.includes(scheme));
+  return systems.length > 0 ? systems : [schemes[0] ?? endpoint];
 }
 
 function sidesOf({ input, output }: EndpointDefinition): GeneralGroup {

@@ -26,7 +26,7 @@ interface Target {
 
 const targetSchema = z.object({
   path: z.string().describe("The location in the route, such as input.file"),
-  name: z.string().describe("The endpoint type, or the URL scheme of a state store"),
+  name: z.string().describe("The URI scheme of the endpoint or state store"),
   probed: z.boolean(),
   checks: z.array(z.object({ check: z.string(), ok: z.boolean(), detail: z.string(), hint: z.string().optional() })),
 });
@@ -77,7 +77,7 @@ async function probeRoute(plan: RoutePlan, context: ProbeContext): Promise<Targe
 }
 
 async function probeEndpoint(endpoint: ResolvedEndpoint, plan: RoutePlan, context: ProbeContext): Promise<Target> {
-  const { definition, type: name, side, config } = endpoint;
+  const { definition, scheme: name, side, config } = endpoint;
   const path = formatPath(endpoint.configPath);
   const probe = definition.commands?.probe;
   if (!probe) return { path, name };
@@ -154,7 +154,7 @@ function findLoops(targets: readonly Target[]): Target[] {
   return on("output").flatMap((output) => {
     const input = on("input").find((target) => identities(target).some((id) => identities(output).includes(id)));
     if (!input) return [];
-    const detail = `${input.path} reads from it, so the route would consume its own output`;
-    return { ...output, checks: [{ check: "loop", ok: false, detail, hint: "write to a different destination" }] };
+    const detail = `${input.path} reads from it, so the route would read the messages that it writes`;
+    return { ...output, checks: [{ check: "loop", ok: false, detail, hint: "write to a different target" }] };
   });
 }

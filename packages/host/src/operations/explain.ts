@@ -6,22 +6,24 @@ import {
   type ResolvedMiddleware,
   type RoutePlan,
 } from "@mqb/core";
-import { jsonSchemaOf } from "@mqb/core/plugin";
 import { Document } from "yaml";
 import * as z from "zod";
 import { errorsOf, type LoadedConfiguration, load, selectRoutes } from "../configuration/load.ts";
 import { hostErrors } from "../errors.ts";
-import { defineOperation, verbatim } from "../operation.ts";
+import { defineOperation, type OperationContext, verbatim } from "../operation.ts";
+import { DEFAULT_SHUTDOWN_MS } from "../supervisor/shutdown.ts";
+import { explainFailures, explainLosses } from "./explain-failures.ts";
+import { explainScaling } from "./explain-scaling.ts";
 import { explainSchedule } from "./explain-schedule.ts";
 import { documentInput, problemSchema, routesInput, toProblems } from "./problems.ts";
 
 const stepSchema = z.object({
   path: z.string().describe("The location in the route as it is written, such as steps[0].filter"),
   side: z.string().describe("The key of the long form that contains it: input, handler, output or dead_letter"),
-  name: z.string(),
+  name: z.string().describe("The URI scheme of an endpoint, the name of a step, or the file of a handler"),
   kind: z.enum(["source", "middleware", "handler", "sink", "nested"]),
-  text: z.string(),
-  target: z.string().optional().describe("The table, topic or queue of an endpoint, such as `table: orders`"),
+  text: z.string().describe("What a step or the handler does, or what kind of endpoint it is"),
+  label: z.string().optional().describe("The address of an endpoint, such as `kafka://broker/orders`"),
 });
 type Step = Omit<z.output<typeof stepSchema>, "side">;
 
@@ -32,6 +34,7 @@ const explanationSchema = z.object({
   notices: sentences.describe("What a short route logs at startup"),
   guarantee: z.object({ level: z.string(), reason: z.string(), required: z.string().nullable() }),
   order: sentences,
+  failures: sentences,
   duplicated: sentences,
   lost: sentences,
   schedule: sentences.optional(),
@@ -40,12 +43,6 @@ const explanationSchema = z.object({
   reconnect: sentences,
   scaling: z.object({ kind: z.enum(["shared", "standby", "independent"]), text: z.string() }),
 });
-
-const SCALING = {
-  shared: "Active/active: processes that run this route divide the messages among them.",
-  standby: "Active/standby: one process reads, and another takes over when it stops.",
-  independent: "Run one process only: this source does not coordinate several readers.",
-};
 
 export const explain = defineOperation({
   name: "explain",
@@ -78,7 +75,7 @@ export const explain = defineOperation({
         name: route.name,
         ok: route.plan !== undefined,
         problems: toProblems(errorsOf(route), loaded.folder, context),
-        ...(route.plan && { explanation: explainPlan(route.plan, route, context.clock.now()) }),
+        ...(route.plan && { explanation: explainPlan(route.plan, route, context) }),
       })),
     };
   },
@@ -90,10 +87,10 @@ export const routeExplain = defineOperation({
   mutates: false,
   input: z.strictObject({ name: z.string().describe("The route's name") }),
   output: explanationSchema,
-  async run({ name }, { supervisor, clock }) {
-    const { route, configured } = supervisor.get(name);
+  async run({ name }, context) {
+    const { route, configured } = context.supervisor.get(name);
     if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
-    return explainPlan(route.plan, configured, clock.now());
+    return explainPlan(route.plan, configured, context);
   },
 });
 
@@ -113,11 +110,13 @@ function longForm(
   return yaml.toString({ lineWidth: 0 });
 }
 
-function explainPlan(plan: RoutePlan, { expansion }: ConfiguredRoute, now: number): z.input<typeof explanationSchema> {
-  const { options, input, guarantee } = plan;
-  const durable = input.input!.redelivery === "durable";
-  const firstAttempt = durable || options.exitOnEmpty ? "" : " (at once, if the connection was stable)";
-  const { scaling = "independent" } = input.hints;
+function explainPlan(
+  plan: RoutePlan,
+  { expansion }: ConfiguredRoute,
+  { clock, bridgeOptions }: OperationContext,
+): z.input<typeof explanationSchema> {
+  const { options, guarantee } = plan;
+
   return {
     description: options.description,
     steps: stepsOf(plan).map(({ path, ...step }) => ({
@@ -131,18 +130,15 @@ function explainPlan(plan: RoutePlan, { expansion }: ConfiguredRoute, now: numbe
       reason: describeGuarantee(guarantee),
       required: options.requiredDelivery ?? null,
     },
-    scaling: { kind: scaling, text: SCALING[scaling] },
+    scaling: explainScaling(plan),
     order: ordering(plan),
+    failures: explainFailures(plan),
     duplicated: duplicates(plan),
-    lost: losses(plan),
+    lost: explainLosses(plan),
+    schedule: explainSchedule(plan, clock.now()),
     drain: [drain(plan)],
-    ...explainSchedule(plan, now),
-    stop: [
-      `A signal stops reading. Batches in flight get 5 s to finish, then the output is flushed and both endpoints close. Unfinished messages are ${durable ? "redelivered" : "lost"}.`,
-    ],
-    reconnect: [
-      `After a connection failure both endpoints are reopened${firstAttempt}, with a backoff that doubles from ${options.reconnectIntervalMs} ms to 10 s. Unacknowledged messages are ${durable ? "" : "not "}redelivered.`,
-    ],
+    stop: stop(plan, bridgeOptions.graceMs ?? DEFAULT_SHUTDOWN_MS),
+    reconnect: reconnect(plan),
   };
 }
 
@@ -176,117 +172,79 @@ function middlewareSteps({ name, path, definition, children }: ResolvedMiddlewar
   return [step, ...children.map((child) => endpointStep(child, "nested"))];
 }
 
-function endpointStep(endpoint: ResolvedEndpoint, kind: Step["kind"]): Step {
-  const { type, config, configPath, definition } = endpoint;
-  const settings = identifyingSettings(endpoint);
-  const text = settings === "" ? definition.description : `${definition.description} (${settings})`;
-  const values = (config ?? {}) as Readonly<Record<string, unknown>>;
-  const field = [definition.nameField ?? "table", "tables"].find((name) => values[name] != null) ?? "";
-  const names = [values[field]]
-    .flat()
-    .filter((name) => typeof name === "string")
-    .join(", ");
-  return {
-    path: formatPath(configPath),
-    name: type,
-    kind,
-    text,
-    ...(names !== "" && { target: `${field}: ${names}` }),
-  };
-}
-
-/** The required fields and the name field, or else the first string field that is set. Secrets are omitted. */
-function identifyingSettings({ definition, config }: ResolvedEndpoint): string {
-  const schema = jsonSchemaOf(definition.schema);
-  const properties = schema?.properties ?? {};
-  const values = (config ?? {}) as Readonly<Record<string, unknown>>;
-  const format = (name: string): string[] => {
-    const value = values[name];
-    if (properties[name]?.["secret"] === true) return [];
-    return (typeof value === "string" && value !== "") || typeof value === "number" ? [`${name}: ${value}`] : [];
-  };
-  const required = (schema?.["required"] as readonly string[] | undefined) ?? [];
-  const identifying = [...new Set(required.concat(definition.nameField ?? []))].flatMap(format);
-  const strings = Object.keys(properties).filter((name) => properties[name]?.type === "string");
-  return (identifying.length > 0 ? identifying : strings.flatMap(format).slice(0, 1)).join(", ");
+function endpointStep({ scheme, label, configPath, definition }: ResolvedEndpoint, kind: Step["kind"]): Step {
+  return { path: formatPath(configPath), name: scheme, kind, text: definition.description, label };
 }
 
 function orderAfterFailure({ order, deadLetter, output }: RoutePlan): string[] {
-  if (order.scope === "none")
-    return [`The route keeps no order: ${order.reason}. Later messages may pass a failed one.`];
+  if (order.scope === "none") return [`Unordered: ${order.reason}. Later messages can overtake a failing one.`];
 
-  const waiting = order.scope === "key" ? "later messages of its key" : "all later messages";
-  const result = [`The route keeps the order: ${order.reason}. While a message fails, ${waiting} wait.`];
-  if (order.condition) result.push(`The order holds only if ${order.condition}.`);
+  const waiting = order.scope === "key" ? "later messages with the same key" : "all later messages";
+  const result = [`Ordered: ${order.reason}. While a message is retried, ${waiting} wait.`];
+  if (order.condition) result.push(`This holds only if ${order.condition}.`);
   if (deadLetter || output.middlewares.some(({ definition }) => definition.deadLetters))
-    result.push("A dead letter gives up the order of its key: replaying it can replace a newer value.");
+    result.push("Later messages overtake a dead letter, so replaying it can replace a newer value.");
   return result;
 }
 
 function ordering(plan: RoutePlan): string[] {
-  const { input, output } = plan;
   const { concurrency, batchSize } = plan.options;
   const batches = concurrency === 1 ? "One batch is" : `Up to ${concurrency} batches are`;
-  const result = [
-    ...orderAfterFailure(plan),
-    `${batches} processed at a time, each with at most ${batchSize} messages.`,
-  ];
+  const result = [...orderAfterFailure(plan), `${batches} processed at a time, with a batch_size of ${batchSize}.`];
+
   if (plan.handler)
     result.push(`The handler has ${concurrency === 1 ? "one call" : `up to ${concurrency} calls`} at a time.`);
-  if (output.output!.ordered) result.push(`The output "${output.type}" writes batches in the order of receipt.`);
-  else if (concurrency > 1 && plan.order.scope !== "all")
-    result.push("A batch may reach the output before an older one.");
-  if (input.input!.orderedCommit) result.push(`The input "${input.type}" is acknowledged in the order of receipt.`);
+
+  if (concurrency > 1) {
+    const { writesInTurn } = plan.delivery;
+    result.push(writesInTurn ? "Batches are written in order." : "A batch can reach the target before an older one.");
+  }
   return result;
 }
 
-function duplicates({ input, output, guarantee }: RoutePlan): string[] {
-  if (input.input!.redelivery !== "durable") return [`None: the input "${input.type}" does not redeliver.`];
+function duplicates({ output, guarantee, delivery, deadLetter }: RoutePlan): string[] {
   if (guarantee.level === "effectively_once") {
-    const result = [`None: ${guarantee.reason}.`];
-    if (output.middlewares.some(({ definition }) => definition.deadLetters))
-      result.push("A replayed message that fails again is dead-lettered again.");
+    const result = ["Nothing in the target."];
+    if (deadLetter || output.middlewares.some(({ definition }) => definition.deadLetters))
+      result.push("Dead letters, if a message is delivered again and fails again.");
     return result;
   }
-  const result = ["Messages that were written but not yet acknowledged when the process or a connection fails."];
-  if (!output.output!.idempotent)
-    result.push(`Messages that are resent because the response of the output "${output.type}" was lost.`);
-  return result;
-}
 
-function losses({ input, handler, output, deadLetter, onError }: RoutePlan): string[] {
   const result: string[] = [];
-  if (input.input!.redelivery !== "durable")
-    result.push(
-      `Messages in flight when the process, a connection or a send fails: the input "${input.type}" does not redeliver.`,
-    );
-  if (input.input!.omissions !== undefined) result.push(input.input!.omissions);
-  if (!output.output!.confirms)
-    result.push(`Messages that the output "${output.type}" has not written when it fails: it does not confirm writes.`);
-  const deadLetters = output.middlewares.find(({ name }) => name === "dlq")?.children[0];
-  const dropsFailures = onError === "drop" || input.input!.redelivery === "none";
-  if (deadLetter) result.push(`Failed messages are not lost: \`dead_letter\` sends them to "${deadLetter.type}".`);
-  else if (deadLetters && handler && dropsFailures)
-    result.push(
-      "Messages that fail permanently in the handler: `dlq` takes only those of the output. Set `dead_letter`.",
-    );
-  else if (deadLetters) result.push(`Permanent failures are not lost: \`dlq\` sends them to "${deadLetters.type}".`);
-  else if (dropsFailures)
-    result.push("Messages that fail permanently: without `dead_letter` or `dlq` they are logged, counted and dropped.");
-  else {
-    const effect = input.input!.listener ? "the caller receives the error" : "the route stops at such a message";
-    result.push(`Permanent failures are not dropped: with \`on_error: fail\`, ${effect}.`);
-  }
-  if (input.middlewares.length + output.middlewares.length > 0)
-    result.push("Messages that a middleware removes by design. They are acknowledged at the source.");
-  return result;
+  if (delivery.afterNack !== "lost")
+    result.push("Messages that were written but not yet acknowledged when the process or a connection fails.");
+  if (!output.output.idempotent) result.push("Messages that are written again because the target's response was lost.");
+  return result.length > 0 ? result : ["Nothing: the source delivers each message only once."];
 }
 
 function drain({ options, input }: RoutePlan): string {
-  const condition = input.input!.bounded
-    ? `the input "${input.type}" was read to its end`
-    : `the input "${input.type}" has been idle for one second (see MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS)`;
+  const condition = input.input.bounded
+    ? "it has read the source to its end"
+    : "the source has been idle for MQ_BRIDGE_DRAIN_IDLE_TIMEOUT_MS (one second by default)";
+
   return options.exitOnEmpty
-    ? `This route drains: it ends when ${condition}.`
-    : `This route runs until it is stopped. With --drain or exit_on_empty it would end when ${condition}.`;
+    ? `The route ends when ${condition}.`
+    : `The route runs until you stop it. With --drain, it ends when ${condition}.`;
+}
+
+function stop({ delivery }: RoutePlan, timeoutMs: number): string[] {
+  let outcome = "are not acknowledged, and will be delivered again";
+  if (delivery.afterNack === "returned") outcome = "fail, and their senders must retry";
+  else if (delivery.losesAtStop) outcome = delivery.hasDeadLetter ? "become dead letters" : "are lost";
+
+  return [
+    `At SIGTERM or Ctrl-C, the route stops reading, and messages in flight get ${timeoutMs / 1000} s to finish.`,
+    `Unfinished messages ${outcome}.`,
+  ];
+}
+
+function reconnect({ delivery }: RoutePlan): string[] {
+  let outcome = "are delivered again";
+  if (delivery.afterNack === "returned") outcome = "fail, and their senders must retry";
+  else if (delivery.afterNack === "lost") outcome = delivery.hasDeadLetter ? "become dead letters" : "are lost";
+
+  return [
+    "After a connection fails, the route reopens its source and target, with a growing delay.",
+    `Unfinished messages ${outcome}.`,
+  ];
 }

@@ -133,13 +133,13 @@ function labelOf({ type, definition, config }: ResolvedEndpoint, { redactor }: H
 
 function render({ name, file, from, to, plan }: RouteTemplate): string {
   const path = /[\s"\\]/.test(file) ? JSON.stringify(file) : file;
-  const types = [...new Set([plan.input.type, plan.output.type])];
+  const schemes = [...new Set([plan.input.scheme, plan.output.scheme])];
 
   return `# mqb configuration
 #   mqb check -c ${path}      validates it
 #   mqb explain -c ${path}    describes its routes and their delivery guarantees
 #   mqb run -c ${path}        runs it
-#   ${types.map((type) => `mqb describe ${type}`).join(", ")}: examples and options
+#   ${schemes.map((scheme) => `mqb describe ${scheme}`).join(", ")}: examples and options
 # \${NAME} expands to an environment variable. Use variables for passwords.
 
 # log_level: info               # debug, info, warn, error or off; per module: info,kafka=debug

@@ -1,5 +1,5 @@
 import { withShownPaths } from "@mqb/config";
-import type { RouteLag, ScheduleStatus } from "@mqb/core";
+import type { ResolvedEndpoint, RouteLag, ScheduleStatus } from "@mqb/core";
 import { describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
@@ -11,6 +11,8 @@ import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMe
 
 const endpointSchema = z.object({
   type: z.string(),
+  scheme: z.string().describe("The URI scheme, such as postgres for the type sqlx"),
+  label: z.string().describe("The address without credentials"),
   healthy: z.boolean().optional(),
   target: z.string().optional(),
   pending: z.number().optional().describe("Lag or backlog in messages"),
@@ -76,7 +78,7 @@ export const routeSchema = z.object({
   ]),
   paused: z.boolean(),
   role: z.enum(["leader", "standby", "paused"]).describe("A standby waits for another process to release the source"),
-  lag: lagSchema.optional().describe("How far the route is behind its source, also while its output is down"),
+  lag: lagSchema.optional().describe("How far the route is behind its source, also while its target is down"),
   healthy: z.boolean(),
   error: z.string().optional(),
   failure: locationSchema
@@ -141,8 +143,10 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
   const status = route.status();
   const shown = (text: string | undefined) => text && withShownPaths(text, expansion);
   const { deadLettered, inFlight, ...counts } = status.accounting;
-  const endpoint = (type: string, details: EndpointStatus | undefined) => ({
+  const endpoint = ({ type, scheme, label }: ResolvedEndpoint, details: EndpointStatus | undefined) => ({
     type,
+    scheme,
+    label,
     ...details,
     tables: details?.tables?.map((one) => ({ ...one, copied_rows: one.copiedRows, estimated_rows: one.estimatedRows })),
   });
@@ -173,8 +177,8 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
       first_at_ms: one.firstAt,
       last_at_ms: one.lastAt,
     })),
-    input: { ...endpoint(route.plan.input.type, status.input), pending: status.lag?.messages },
-    output: endpoint(route.plan.output.type, status.output),
+    input: { ...endpoint(route.plan.input, status.input), pending: status.lag?.messages },
+    output: endpoint(route.plan.output, status.output),
     schedule: status.schedule && toSchedule(status.schedule),
   };
 }
@@ -311,7 +315,7 @@ export const routeSend = defineOperation({
     acknowledged: z.boolean().describe("The route delivered, filtered, dead-lettered or dropped the message"),
     outcome: z
       .enum(["delivered", "filtered", "deduplicated", "dead_lettered", "dropped", "failed", "unknown"])
-      .describe("`unknown`: an input middleware replaced it. A `failed` message is not sent again."),
+      .describe("`unknown`: a step replaced it. A `failed` message is not sent again."),
     error: z.string().optional().describe("Why it failed or was dropped"),
     reply: messageSchema.optional(),
   }),
@@ -333,7 +337,7 @@ export const routeSend = defineOperation({
 
 export const routeTap = defineOperation({
   name: "route_tap",
-  description: "Return a sample of the messages that a route receives, after its input middlewares",
+  description: "Return a sample of the messages that a route receives, after the steps of its source",
   mutates: false,
   input: z.strictObject({
     name: z.string().describe("The route's name"),

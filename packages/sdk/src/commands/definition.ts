@@ -136,6 +136,13 @@ export interface MiddlewareCommands {
   /** Whether these options mask or remove values. As one of a route's `steps`, it then runs before a `dlq` sees the message. */
   conceals?(written: unknown): boolean;
   /**
+   * For a middleware that remembers earlier messages: where it keeps that state, so that `mqb explain` can warn if
+   * replicas do not share it.
+   * @returns `store`: its URL or path, or `undefined` if each process always has its own state. `consequence`: a clause
+   * that says what happens then, such as `each process has its own limit`.
+   */
+  state?(config: unknown): { readonly store?: string | undefined; readonly consequence: string };
+  /**
    * For a middleware that declares `selectsBy`: its selection in one spelling, which is part of the name of a copy's
    * position. Default: all options except secrets.
    */

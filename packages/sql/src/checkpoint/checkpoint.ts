@@ -16,6 +16,12 @@ import { databaseIdentity, databaseLocation, plainTable } from "../identity.ts";
 import { parsePlainTableName, parseTableName } from "../table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 
+/** Whether a `checkpoint_store` names a state store instead of a table. */
+export function isStateStore(store: unknown): boolean {
+  // As a table name, `a.json` and `b.json` would both be the table `json`.
+  return typeof store === "string" && (storeScheme(store) !== undefined || store.endsWith(".json"));
+}
+
 /**
  * Returns where `checkpoint_store` keeps positions: in a state store, or in a table of the source's own database.
  * @throws A `config` error for an invalid table name.
@@ -25,8 +31,7 @@ export function checkpointLocation({
   checkpoint_store: store,
 }: SqlxConfig): { url: string } | { table: string } {
   if (store == null) return { table: cursorTable(table ?? "") };
-  // As a table name, `a.json` and `b.json` would both be the table `json`.
-  if (storeScheme(store) !== undefined || store.endsWith(".json")) return { url: store };
+  if (isStateStore(store)) return { url: store };
   return { table: parsePlainTableName(store.replace(/^\//, ""), "checkpoint_store").table };
 }
 

@@ -211,7 +211,6 @@ export class KafkaConsumer implements Consumer, FetchHost {
       healthy: error === undefined && !this.closed,
       target: topics.join(","),
       ...(hasJoined ? { pending: this.assigned.lag } : {}),
-      capacity: this.options.queuedBytes,
       ...(isError(error) ? { error: error.message } : {}),
       details: {
         brokers: this.client.target,

@@ -31,7 +31,8 @@ export const mysqlCdc = defineEndpoint<CdcConfig>({
   aliases: ["mysql-cdc"],
   input: {
     capabilities: captureCapabilities,
-    hints: (config) => (consumeOf(config) === "snapshot" ? {} : { scaling: "standby" }),
+    hints: (config) =>
+      consumeOf(config) === "snapshot" ? {} : { scaling: "standby", checkpointStore: config.checkpoint_store },
     readOnly: true,
     open: openCdc,
   },

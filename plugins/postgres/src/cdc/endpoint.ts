@@ -33,10 +33,13 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
     capabilities: captureCapabilities,
     hints(config) {
       if (config.temporary_slot) return { ephemeralSetting: "temporary_slot" };
+
       // The slot excludes a second reader only while it streams, so reading the tables needs the lease in the store.
       const consume = consumeOf(config);
-      const isExclusive = consume === "capture_new" || (consume !== "snapshot" && config.checkpoint_store != null);
-      return isExclusive ? { scaling: "standby" } : {};
+      if (consume === "capture_new") return { scaling: "standby" };
+
+      const { checkpoint_store: checkpointStore } = config;
+      return consume === "snapshot" || checkpointStore == null ? {} : { scaling: "standby", checkpointStore };
     },
     readOnly: true,
     open: openCdc,

@@ -76,7 +76,7 @@ function kindsOf({ endpoints }: SequenceSettings): readonly string[] {
 }
 
 export const sequence = defineEndpoint({
-  description: "Reads several inputs one after another; the last one until the route stops",
+  description: "Reads several sources one after another; the last one until the route stops",
   schema: sequenceSchema,
   effects: () => ({}),
   structural: true,

@@ -13,6 +13,7 @@ export const weakJoin = defineMiddleware({
   description: "Joins related messages into one",
   schema: weakJoinSchema,
   readOnly: true,
+  commands: { state: () => ({ consequence: "messages that reach different processes are not joined" }) },
   effects: () => ({
     losesPositions: true,
     keepsBatches: true,

@@ -26,7 +26,7 @@ export async function probeIpc(
     return [{ check: "reachable", ok: live, detail, identity, ...(live ? {} : { hint: START_CONSUMER_HINT }) }];
   }
   if (live) {
-    const hint = "a socket has one consumer: use another address, or stop the other one";
+    const hint = "this is expected if the route is already running; otherwise use another address";
     return [{ check: "free", ok: false, detail: `another consumer is listening on ${path}`, hint, identity }];
   }
   if (path === undefined || address.kind === "pipe") {

@@ -26,7 +26,7 @@ it("an input requires an unused socket path", async () => {
     check: "free",
     ok: false,
     detail: expect.stringContaining(socket.path),
-    hint: expect.stringContaining("one consumer"),
+    hint: expect.stringContaining("already running"),
   });
 });
 

@@ -1,0 +1,99 @@
+// Puts the failure table of docs/routes/failures.md into words for one route. Core's `decide` implements that table.
+
+import type { RoutePlan } from "@mqb/core";
+
+/** Says what becomes of an invalid message, of one that fails transiently, and of one during an outage. */
+export function explainFailures(plan: RoutePlan): string[] {
+  return [
+    ...dlqSteps(plan),
+    `An invalid message, such as malformed JSON, ${afterInvalid(plan)}.`,
+    ...(plan.delivery.retries && !plan.responds ? withRetries(plan) : withoutRetries(plan)),
+  ];
+}
+
+/** Lists the messages that can fail to reach the target and are not kept anywhere. */
+export function explainLosses({ input, output, delivery, responds }: RoutePlan): string[] {
+  const { afterNack, hasDeadLetter, onInvalid, losesAtStop } = delivery;
+  const losses: string[] = [];
+
+  if (losesAtStop) losses.push("Messages in flight when the process crashes, because the source does not keep them.");
+  if (input.input.omissions !== undefined) losses.push(input.input.omissions);
+  if (!output.output.confirms) losses.push("Messages that the target loses, because it does not confirm writes.");
+
+  if (!hasDeadLetter && !responds) {
+    const hasDlq = output.middlewares.some(({ definition }) => definition.deadLetters);
+    const exception = hasDlq ? ", except those that dlq takes" : "";
+
+    if (afterNack === "lost") losses.push(`Messages that fail${exception}. Set dead_letter to keep them.`);
+    else if (onInvalid !== "fail") losses.push(`Invalid messages${exception}. Set dead_letter to keep them.`);
+  }
+
+  return losses.length > 0 ? losses : ["Nothing, except messages that a step is configured to discard."];
+}
+
+function afterInvalid({ deadLetter, delivery, responds }: RoutePlan): string {
+  if (deadLetter) return `becomes a dead letter in ${deadLetter.label}`;
+  if (responds) return "gets an error reply";
+  if (delivery.afterNack === "lost") return "is logged and dropped";
+  if (delivery.onInvalid !== "fail") return "is logged and dropped (on_error: drop)";
+  if (delivery.afterNack === "returned") return "is rejected, and its sender gets the error";
+  return "stops the route, and is not acknowledged (on_error: fail)";
+}
+
+function withoutRetries({ load, deadLetter, responds }: RoutePlan): string[] {
+  if (load) return ["The target is written as one unit, so a failed write is not retried on its own."];
+
+  const failures = ["After a transient failure or during an outage, the sender gets the error and must retry."];
+  if (responds && deadLetter) failures.push("A request that has failed transiently also becomes a dead letter.");
+  return failures;
+}
+
+function withRetries(plan: RoutePlan): string[] {
+  const { maxAttempts, givesUp, afterNack, hasDeadLetter } = plan.delivery;
+  const hasRetryStep = plan.output.middlewares.some(({ definition }) => definition.commands?.role === "retry");
+  const failures: string[] = [];
+
+  const subject = "After a transient failure, such as a timeout,";
+  const outcome = afterAttempts(plan);
+  const attempts = hasRetryStep
+    ? "a write gets the attempts of the retry step"
+    : `a message gets up to ${maxAttempts} attempts`;
+  failures.push(
+    outcome ? `${subject} ${attempts}. Then ${outcome}.` : `${subject} a message is retried until it succeeds.`,
+  );
+
+  const isLimited = hasDeadLetter || (outcome !== undefined && !givesUp);
+  if (isLimited && afterNack !== "lost") {
+    const reaction = givesUp ? "exits with an error at the next" : "gives up on only one a minute";
+    failures.push(`After three such messages in a row, mqb assumes that the target is broken, and ${reaction}.`);
+  }
+
+  failures.push(
+    givesUp
+      ? "During an outage, such as a lost connection, the route retries for a limited time and then fails."
+      : "During an outage, such as a lost connection, the route waits and retries without using up attempts.",
+  );
+  return failures;
+}
+
+/** What becomes of a message after its last attempt, or `undefined` if the route keeps retrying it. */
+function afterAttempts({ delivery, input, order }: RoutePlan): string | undefined {
+  if (delivery.hasDeadLetter) return "it becomes a dead letter";
+  if (delivery.afterLastAttempt === "drop") return "it is logged and dropped";
+  if (delivery.givesUp) return "the route fails, and the message is not acknowledged";
+  if (delivery.afterLastAttempt === "nack") return "it is nacked, and the source delivers it again";
+
+  // Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does.
+  const mayBeQueue = order.scope === "none" && input.hints.scaling === "shared" && input.input.positions === "none";
+  return mayBeQueue ? "it is nacked if the source is a queue, and otherwise retried" : undefined;
+}
+
+function dlqSteps({ output }: RoutePlan): string[] {
+  return output.middlewares
+    .filter(({ definition }) => definition.deadLetters)
+    .flatMap(({ name, children }) => children.map(({ label }) => ({ name, label })))
+    .map(
+      ({ name, label }) =>
+        `The step ${name} sends a message to ${label} if the target rejects it, or if a retry step gives up on it. The following applies to other failures.`,
+    );
+}
