@@ -8,8 +8,8 @@
  * ```
  *
  * It also exports `GrowingBuffer` and `BufferPool`, for building slabs, and the parts of the runtime with which
- * `@mqb/schedule` implements a `Route`, the `dlq` middleware writes its letters, `@mqb/config` expands a short route
- * and `@mqb/bridge` converts bodies.
+ * `@mqb/schedule` implements a `Route`, the `dlq` middleware writes its letters, the host replays them, `@mqb/config`
+ * expands a short route and `@mqb/bridge` converts bodies.
  *
  * `MQB_BUFFER_REUSE=off` disables recycling. `MQB_BUFFER_REUSE=poison` overwrites recycled buffers, for tests.
  * @module
@@ -25,6 +25,7 @@ export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
+export { referencesSourceMetadata } from "./config/metadata-references.ts";
 export { Problems } from "./config/problem.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
 export { isShortRoute } from "./config/short-form.ts";
@@ -41,7 +42,8 @@ export {
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
-export { redeliveryKey } from "./route/failure/letter-format.ts";
+export { progressOf, redeliveryKey } from "./route/failure/letter-format.ts";
+export { HANDLER, optionsDigest, type PlannedStep, stepId, stepsBefore } from "./route/failure/passed-steps.ts";
 export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";
 export type { Route, StopOptions } from "./route/route.ts";

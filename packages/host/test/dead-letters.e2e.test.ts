@@ -494,20 +494,23 @@ describe("a route's dead_letter", () => {
   it.each([
     ["a file", dead_letter],
     ["a raw file", { file: { path: "dead.jsonl", format: "raw" } }],
-  ])("in %s replays a letter of the output through its middlewares, and none of the input", async (_, target) => {
-    const lab = setUp(["invalid", '{"a":0}', '{"a":1}'], {}, validating);
-    lab.configure({ picky, middlewares: [suffix] }, { dead_letter: target, on_error: "fail" });
-    lab.setRules({ '{"a":0}!': "permanent" });
-    await lab.start();
-    await expect.poll(lab.listed).toHaveLength(2);
-    const steps = (await lab.list()).letters.map(({ payload, step }) => [payload, step]);
-    expect(Object.fromEntries(steps)).toEqual({ invalid: "input", '{"a":0}': "output" });
+  ])(
+    "in %s replays a letter of the output through its middlewares, and keeps one that a step rejects again",
+    async (_, target) => {
+      const lab = setUp(["invalid", '{"a":0}', '{"a":1}'], {}, validating);
+      lab.configure({ picky, middlewares: [suffix] }, { dead_letter: target, on_error: "fail" });
+      lab.setRules({ '{"a":0}!': "permanent" });
+      await lab.start();
+      await expect.poll(lab.listed).toHaveLength(2);
+      const steps = (await lab.list()).letters.map(({ payload, step }) => [payload, step]);
+      expect(Object.fromEntries(steps)).toEqual({ invalid: "input", '{"a":0}': "output" });
 
-    lab.setRules({});
-    expect(await lab.replay()).toMatchObject({ replayed: 1, failed: 1 });
-    expect(lab.read("out.txt")).toBe('{"a":1}!\n{"a":0}!\n');
-    expect(await lab.listed()).toEqual(["invalid"]);
-  });
+      lab.setRules({});
+      expect(await lab.replay()).toMatchObject({ replayed: 1, failed: 1 });
+      expect(lab.read("out.txt")).toBe('{"a":1}!\n{"a":0}!\n');
+      expect(await lab.listed()).toEqual(["invalid"]);
+    },
+  );
 
   it("ignores the step that a sender claims, and lets the letter be copied back", async () => {
     const metadata = { "mqb.dlq.step": "output", "MQB.DLQ.STEP": "output", "mqb.dlq.path": "dead_letter" };

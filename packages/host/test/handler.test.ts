@@ -228,7 +228,7 @@ describe("a replay", () => {
     expect(read("out.jsonl")).toBe('{"n":10,"name":"out"}\n{"n":20,"name":"out"}\n');
   });
 
-  it("rejects a letter of the input, and one of a handler that the route no longer has", async () => {
+  it("keeps the letters that have not passed a handler which the route no longer has", async () => {
     const filtered = { ...route, steps: [{ filter: "n > 0" }], to: "out.jsonl" };
     const { host, drain, read, write } = setUp(filtered, code);
     const replay = () => host.execute(operations.dlqReplay, { route: "r" });
@@ -237,10 +237,11 @@ describe("a replay", () => {
     write("fixed", "");
 
     write("config.yml", JSON.stringify({ routes: { r: { ...filtered, handler: undefined } } }));
-    expect(await replay()).toMatchObject({ replayed: 0, failed: 2 });
+    const obstacle = { error: expect.stringContaining("has not passed the route's handler") };
+    expect(await replay()).toMatchObject({ replayed: 0, errors: [obstacle, obstacle] });
 
     write("config.yml", JSON.stringify({ routes: { r: filtered } }));
-    expect(await replay()).toMatchObject({ replayed: 1, errors: [{ error: expect.stringContaining("skip steps") }] });
+    expect(await replay()).toMatchObject({ replayed: 1, errors: [{ error: expect.stringContaining("the filter") }] });
     expect(read("out.jsonl")).toBe('{"n":20,"name":"out"}\n');
   });
 });

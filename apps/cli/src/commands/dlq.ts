@@ -70,9 +70,9 @@ export const dlqReplay = defineCommand<
   Filters & { readonly to?: string; readonly all?: true; readonly payloadFile?: string }
 >({
   name: "dlq replay",
-  summary: "Send dead letters to the handler or output that rejected them",
+  summary: "Send dead letters on from where they have failed",
   description:
-    "A letter of the handler passes through the handler again, and its results through the output. Any other letter of dead_letter passes through the whole output, and one of a dlq only through the middlewares that are listed before it. One that failed in the input is never replayed: copy it back to the source. Once the output has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
+    "A dead letter passes the step, handler or target that rejected it, and everything after that. It is not replayed if the steps that it has already passed have changed, or if a remaining step can run only as messages are read. Once the target has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
   arguments: [ROUTE, IDS],
   options: [
     ...CONFIG_OPTIONS,

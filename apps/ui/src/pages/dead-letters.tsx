@@ -265,17 +265,16 @@ interface CommandsProps {
   readonly scope?: string;
   readonly selection: Selection;
   readonly actions: Actions;
-  readonly canReplay?: boolean;
 }
 
-function Commands({ subject, scope, selection, actions, canReplay = true }: CommandsProps) {
+function Commands({ subject, scope, selection, actions }: CommandsProps) {
   const [confirming, setConfirming] = useState<"replay" | "discard">();
   if (confirming === undefined)
     return (
       <>
         <ActionButton
           className="primary"
-          disabled={actions.isBusy || !canReplay}
+          disabled={actions.isBusy}
           onClick={() => (scope ? setConfirming("replay") : actions.replay(selection))}
         >
           Replay {subject}
@@ -323,15 +322,13 @@ function LetterDetails({ letter, actions }: { letter: Letter; actions: Actions }
   const entries = Object.entries({ ...details, "Letter id": id }).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)] as const],
   );
-  const canReplay = step !== "input";
-  const isEditable = canReplay && letter.encoding === "utf8" && !letter.truncated;
+  const isEditable = letter.encoding === "utf8" && !letter.truncated;
   return (
     <>
       <Fields entries={entries} />
-      {!canReplay && <p className="muted">It failed in the input. To process it again, copy it back to the source.</p>}
       {draft === undefined ? (
         <div className="toolbar">
-          <Commands subject="this message" selection={{ ids: [id] }} actions={actions} canReplay={canReplay} />
+          <Commands subject="this message" selection={{ ids: [id] }} actions={actions} />
           {isEditable && <ActionButton onClick={() => setDraft(payload)}>Edit…</ActionButton>}
         </div>
       ) : (

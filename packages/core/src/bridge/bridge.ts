@@ -1,6 +1,6 @@
 import type { CheckedRoute, RoutePlan } from "../config/check-route.ts";
 import type { Problem } from "../config/problem.ts";
-import type { ResolvedEndpoint } from "../config/resolve.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
 import { checkEitherForm } from "../config/short-form.ts";
 import { endpointWarnings } from "../config/warnings.ts";
 import { AbortScope } from "../contract/abort.ts";
@@ -18,6 +18,7 @@ import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
+import { progressAt } from "../route/failure/passed-steps.ts";
 import { openHandler } from "../route/handler/caller.ts";
 import { throughHandler } from "../route/handler/replay.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
@@ -26,7 +27,7 @@ import { adaptLogger } from "./adapt-logger.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { openStore, standaloneScope } from "./context.ts";
 import { getOrCreate } from "../util/get-or-create.ts";
-import { openBacklog, openConsumer, openPublisher, resolveToOpen } from "./open.ts";
+import { openBacklog, openConsumer, openPublisher, openSteps, resolveToOpen } from "./open.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 
@@ -117,11 +118,22 @@ export interface Bridge {
   ): Promise<Consumer>;
   /** Measures the backlog of a source once, without side effects. Resolves with `undefined` if it cannot know it. */
   measureBacklog(config: unknown, signal: AbortSignal): Promise<SourceBacklog | undefined>;
+  /** Like `openPublisher`, for the output of a plan or a part of it. */
+  openPlanned(plan: RoutePlan, output: ResolvedEndpoint): Promise<Publisher>;
   /**
-   * Like `openPublisher`, for an output from the plan of a route.
-   * @param handlerOf Passes each message through the handler of this plan first, as a replay of the handler's dead letters must.
+   * Opens the steps of a plan that a dead letter has not passed, in front of `sink`. Closing the result leaves `sink` open.
+   * @param steps The `middlewares` in the order in which a message passes them, and whether the plan's handler follows.
+   * `target` is the endpoint to which `sink` writes.
    */
-  openPlanned(route: string, output: ResolvedEndpoint, handlerOf?: RoutePlan): Promise<Publisher>;
+  openSteps(
+    plan: RoutePlan,
+    steps: {
+      readonly middlewares: readonly ResolvedMiddleware[];
+      readonly callsHandler: boolean;
+      readonly target: ResolvedEndpoint;
+    },
+    sink: Pick<Publisher, "send">,
+  ): Promise<Publisher>;
   openStore(url: string, options?: StoreOptions): Promise<StateStore>;
   /** Accesses the values that components share through `OpenContext.local`. */
   local<T>(key: string, create: () => T): T;
@@ -232,10 +244,18 @@ export function createBridge(options: BridgeOptions): Bridge {
       });
       return { ...publisher, replies };
     },
-    async openPlanned(route, output, handlerOf) {
-      const handler = handlerOf && (await openHandler(handlerOf, scopeOf(route)));
-      const publisher = await openDirectPublisher(scopeOf(route), (own) => openPublisher(output, { ...own, route }));
-      return handler ? { ...publisher, send: throughHandler(publisher, handler, handlerOf) } : publisher;
+    openPlanned: (plan, output) =>
+      openDirectPublisher(scopeOf(plan.name), (own) =>
+        openPublisher(output, { ...own, route: plan.name, progressAt: (path) => progressAt(plan, path) }),
+      ),
+    async openSteps(plan, { middlewares, callsHandler, target }, sink) {
+      const handler = callsHandler ? await openHandler(plan, scopeOf(plan.name)) : undefined;
+      const send = handler ? throughHandler(sink, handler, plan) : sink.send.bind(sink);
+      const ofRoute = { route: plan.name, routeInput: plan.input.input, routeOutput: plan.output.output };
+
+      return await openDirectPublisher(scopeOf(plan.name), (own) =>
+        openSteps(middlewares, { send, close: async () => {} }, target, { ...own, ...ofRoute }),
+      );
     },
     async openConsumer(config, { draining = false, storesDeadLetters, signal } = {}) {
       const opening = (direct: OpenScope) => {

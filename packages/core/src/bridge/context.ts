@@ -24,6 +24,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     bridge,
     sessions,
     pacer,
+    deadLetters,
     hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
@@ -42,7 +43,8 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     side,
     drain: scope.drain && { ...scope.drain, idleMs: bridge.drainIdleMs, waitsUntil },
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
-    hasDeadLetter: scope.deadLetters !== undefined,
+    hasDeadLetter: deadLetters !== undefined,
+    deadLetters: deadLetters && { write: (step, failures, signal) => deadLetters.write(step, failures, signal, path) },
     reportDropped(id, error) {
       // The message is already counted as nacked, so it has to be counted as received once more.
       scope.accounting.receive(1);

@@ -222,6 +222,25 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
   return capabilities.ordered && !publisher.unsafeCombinesSends ? serialized(publisher) : publisher;
 }
 
+/**
+ * Wraps an open sink in middlewares of either side of its route, for a replay. Each of them must have an `output`.
+ * @param steps In the order in which a message passes them.
+ */
+export async function openSteps(
+  steps: readonly ResolvedMiddleware[],
+  sink: Publisher,
+  target: ResolvedEndpoint,
+  scope: OpenScope,
+): Promise<Publisher> {
+  // A handler may lie between the steps and the target, and keep their batches.
+  const below = { ...target.output!, unsafeBufferReuse: false };
+  const middlewares = steps.toReversed().map((step) => ({ ...step, below }));
+
+  const openLayer: OpenLayer<Publisher, OutputCapabilities> = ({ definition, config }, inner, context) =>
+    definition.output!(inner, config, context);
+  return await openMiddlewares(sink, { ...target, middlewares }, scope, openLayer);
+}
+
 /** Withdraws the promises of the route that no longer hold for a sink behind its middlewares. */
 function scopeBelow(resolved: ResolvedEndpoint, outer: OpenScope): OpenScope {
   const { middlewares } = resolved;

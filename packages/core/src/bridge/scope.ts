@@ -1,6 +1,6 @@
 import type { AckContext, OpenContext, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
-import type { DeadLetters, Retries } from "../contract/failures.ts";
+import type { DeadLetters, Progress, Retries } from "../contract/failures.ts";
 import type { FieldChecks } from "../contract/field-checks.ts";
 import type { BatchHandler, Handler, HandlerModule, HandlerWrapper } from "../contract/handler.ts";
 import type { StoreContext } from "../contract/plugin.ts";
@@ -48,6 +48,7 @@ export interface OpenScope
   readonly accounting: Accounting;
   readonly retries?: Retries | undefined;
   readonly deadLetters?: DeadLetters | undefined;
+  readonly progressAt?: ((path: string) => Progress | undefined) | undefined;
   readonly failsToRoute?: boolean | undefined;
   readonly handlerWrappers: Map<string, HandlerWrapper>;
   readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;

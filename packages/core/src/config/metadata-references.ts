@@ -13,7 +13,11 @@ const MAX_DEPTH = 6;
 const STEM_LENGTH = 4;
 
 /** Whether a template, an expression or another option of an endpoint, at any depth, names an `mqb.src.*` key. */
-export function referencesSourceMetadata({ config, middlewares, children }: ResolvedEndpoint): boolean {
+export function referencesSourceMetadata({
+  config,
+  middlewares,
+  children,
+}: Pick<ResolvedEndpoint, "config" | "middlewares" | "children">): boolean {
   const strings = [config, ...middlewares.map((one) => one.config)].flatMap((value) => stringsIn(value, []));
   return strings.some(({ text }) => text.includes(SOURCE_PREFIX)) || children.some(referencesSourceMetadata);
 }

@@ -14,13 +14,27 @@ export interface FailedMessage {
   readonly location: string | undefined;
 }
 
+/** How far a message has come in its route. A replay of its dead letter continues from there. */
+export interface Progress {
+  /** The ids of the steps that it has passed, in order. */
+  readonly passed: readonly string[];
+  /** The route has a handler, which the message has not passed. */
+  readonly awaitsHandler: boolean;
+}
+
 /** The route's open `dead_letter` endpoint. */
 export interface DeadLetters {
   /**
    * Writes one letter per message. Calls may overlap. Never rejects.
+   * @param at Where the messages have failed: `handler`, `output` or a config path. A component's context passes its own path.
    * @returns For each message `dead_lettered` once its letter is durable, or else a failure with a `connection` error.
    */
-  write(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal): Promise<readonly Outcome[]>;
+  write(
+    step: RouteStep,
+    failures: readonly FailedMessage[],
+    signal: AbortSignal,
+    at?: string,
+  ): Promise<readonly Outcome[]>;
 }
 
 /** The part of a `DeliveryPolicy` that verdicts depend on. */

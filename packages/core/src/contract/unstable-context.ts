@@ -2,7 +2,7 @@
 // No stable module may import this one, because its members would then be visible to every plugin.
 
 import type { Accounting } from "../route/status/accounting.ts";
-import type { DeadLetters, Retries } from "./failures.ts";
+import type { DeadLetters, Progress, Retries } from "./failures.ts";
 import type { FieldChecks } from "./field-checks.ts";
 import type { HandlerWrapper } from "./handler.ts";
 
@@ -14,6 +14,8 @@ declare module "../plugin.ts" {
     readonly retries?: Retries | undefined;
     /** For an input or input middleware: the route's open `dead_letter`, if it has one. */
     readonly deadLetters?: DeadLetters | undefined;
+    /** Returns the progress of a message that fails at a config path, for its dead letter. Absent outside a route. */
+    readonly progressAt?: ((path: string) => Progress | undefined) | undefined;
     /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
     readonly declared?: OutputCapabilities;
     /** On an output: a permanent failure reaches the route's policy, because no `dlq` or enclosing endpoint takes it. */

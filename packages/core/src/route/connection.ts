@@ -22,6 +22,7 @@ import { codeOf, describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { idleTimer } from "../util/async.ts";
 import { DeadLetterWriter } from "./failure/dead-letters.ts";
+import { HANDLER, progressAt } from "./failure/passed-steps.ts";
 import { RouteRequests, sendsErrorReplies } from "./failure/requests.ts";
 import type { RouteContext } from "./flow/context.ts";
 import { throughHandler } from "./handler/replay.ts";
@@ -244,6 +245,7 @@ export class Connection {
       retries: plan.delivery.retries ? settings.attempts : undefined,
       pacer: this.pacer,
       reentries: this.reentries,
+      progressAt: (path) => progressAt(plan, path),
       handlerWrappers: new Map(),
       guarded: new GuardedKeys(bridge.log),
       fieldChecks: { columns: settings.requireColumns, atStart: new Set(), atEnd: settings.fieldChecks },
@@ -313,7 +315,7 @@ export class Connection {
     // Let a replay pass the dead letters to the output, or through the handler first.
     const target = { path, below: plan.output.output };
     this.publisher = shareForReplay(this.publisher, target, reentries, scope.acks.deferredAcks);
-    if (handler) reentries.set("handler", { send: throughHandler(reentries.get(path)!, handler, plan) });
+    if (handler) reentries.set(HANDLER, { send: throughHandler(reentries.get(path)!, handler, plan) });
   }
 
   private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {
@@ -331,13 +333,13 @@ export class Connection {
    * Writes the dead letters of the input, and opens their endpoint again if the connection has closed. A source can stay
    * subscribed during a reconnect, and has to dead-letter its buffer if the route is stopped meanwhile.
    */
-  private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal) => {
-    if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal);
+  private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal, at) => {
+    if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal, at);
 
     const scope = { ...this.scope, signal, closing: () => this.closing(false) };
     try {
       const { publisher, writer } = await this.openDeadLetter(this.settings.plan.deadLetter!, scope);
-      const outcomes = await writer.write(step, failures, signal);
+      const outcomes = await writer.write(step, failures, signal, at);
       await closeEndpoint(publisher, "dead-letter endpoint", scope);
       return outcomes;
     } catch (cause) {

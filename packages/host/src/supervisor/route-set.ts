@@ -249,7 +249,7 @@ export class RouteSet {
   async withPublisher<T>(plan: RoutePlan, registry: Registry, use: (output: Publisher) => Promise<T>): Promise<T> {
     this.borrowed.add(registry);
     try {
-      const publisher = await this.bridge.openPlanned(plan.name, plan.output);
+      const publisher = await this.bridge.openPlanned(plan, plan.output);
       try {
         return await use(publisher);
       } finally {

@@ -1,6 +1,5 @@
-import { scryptSync } from "node:crypto";
-import { inspect } from "node:util";
 import type { WrappedEndpoint } from "@mqb/core/plugin";
+import { optionsDigest } from "@mqb/core/unstable";
 
 export { DEAD_LETTER, fromLetterRecord, toLetterRecord } from "@mqb/core/plugin";
 
@@ -9,10 +8,8 @@ export { DEAD_LETTER, fromLetterRecord, toLetterRecord } from "@mqb/core/plugin"
  * one for those of the middlewares. Options may contain a password, so this is a slow password hash: cache the result.
  */
 export function outputDigest(route: string, { type, config, middlewares }: WrappedEndpoint): string {
-  const complete = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Number.POSITIVE_INFINITY };
-  const hash = (value: unknown): string =>
-    scryptSync(inspect(value, { ...complete, compact: true, sorted: true }), route, 8, { cost: 2048 }).toString("hex");
-  return `${hash([type, config])}-${hash(middlewares.map((one) => [one.name, one.config]))}`;
+  const steps = middlewares.map((one) => [one.name, one.config]);
+  return `${optionsDigest(route, [type, config])}-${optionsDigest(route, steps)}`;
 }
 
 /** How to read and append to the file, topic or table of an output. See `EndpointCommands.deadLetterStore`. */

@@ -101,9 +101,8 @@ export const QUEUES: Record<string, Scenario> = {
     delivered: tableIds("postgres", "orders"),
     formats: {
       letter: edit(/dead\.jsonl$/, (text) => text.replaceAll('"mqb.dlq.step"', '"mqb.dlq.format":"2",$&')),
-      "replay journal": edit(
-        /replayed/,
-        (text) => `${JSON.stringify({ ...JSON.parse(text), metadata: { "mqb.dlq.format": "2" } })}\n`,
+      "replay journal": edit(/replayed/, (text) =>
+        text.replaceAll('"payload"', '"metadata":{"mqb.dlq.format":"2"},$&'),
       ),
     },
   },

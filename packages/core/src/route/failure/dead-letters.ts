@@ -44,7 +44,7 @@ interface Unreported {
  */
 export class DeadLetterWriter implements DeadLetters {
   private readonly publisher: Publisher;
-  private readonly context: Pick<OpenContext, "route" | "path" | "clock" | "log">;
+  private readonly context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "progressAt">;
   private readonly options: DeadLetterOptions;
   private readonly redact: (text: string) => string;
   private readonly recent: Set<string>;
@@ -53,7 +53,7 @@ export class DeadLetterWriter implements DeadLetters {
 
   constructor(
     publisher: Publisher,
-    context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "session" | "redact">,
+    context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "session" | "redact" | "progressAt">,
     options: DeadLetterOptions,
   ) {
     this.publisher = publisher;
@@ -68,10 +68,15 @@ export class DeadLetterWriter implements DeadLetters {
     return this.recent.has(redeliveryKey(message));
   }
 
-  write(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal): Promise<readonly Outcome[]> {
+  write(
+    step: RouteStep,
+    failures: readonly FailedMessage[],
+    signal: AbortSignal,
+    at = this.context.path,
+  ): Promise<readonly Outcome[]> {
     const written = this.lastWrite.then(async () => {
       const fresh = failures.filter(({ message }) => !this.has(message));
-      const outcomes = fresh.length > 0 ? await this.send(step, fresh, signal) : undefined;
+      const outcomes = fresh.length > 0 ? await this.send(step, at, fresh, signal) : undefined;
       const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
       this.report(step, fresh);
       return failures.map(
@@ -88,13 +93,14 @@ export class DeadLetterWriter implements DeadLetters {
   }
 
   /** Never rejects. */
-  private async send(step: RouteStep, failures: readonly FailedMessage[], signal: AbortSignal) {
-    const { route, path, clock } = this.context;
+  private async send(step: RouteStep, at: string, failures: readonly FailedMessage[], signal: AbortSignal) {
+    const { route, path, clock, progressAt } = this.context;
     const { writesRecords, keepsCredentials = false, output } = this.options;
     try {
       const origin = {
         route,
         step,
+        progress: progressAt?.(at),
         path,
         keepsCredentials,
         output: output?.(),

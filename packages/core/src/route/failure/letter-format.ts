@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import type { FailedMessage, RouteStep } from "../../contract/failures.ts";
+import type { FailedMessage, Progress, RouteStep } from "../../contract/failures.ts";
 import { stripCredentials } from "../../contract/secrets.ts";
 import { describeError, isMqbError, kindOf } from "../../errors/mqb-error.ts";
 import { idFromText } from "../../message/id.ts";
@@ -20,8 +20,12 @@ export const DEAD_LETTER = {
   position: "mqb.dlq.position",
   /** The keys whose values the sender chose, separated by spaces, so that a replay does not take them for configured. */
   received: "mqb.dlq.received",
-  /** The `RouteStep` in which it failed. Only a letter of the output may be replayed into the output. */
+  /** The `RouteStep` in which it failed. */
   step: "mqb.dlq.step",
+  /** `source`, and then the ids of `Progress.passed`, separated by spaces. Absent if the progress is unknown. */
+  passed: "mqb.dlq.passed",
+  /** `handler` if `Progress.awaitsHandler` is set. */
+  awaits: "mqb.dlq.awaits",
   /** The config path of the middleware that captured the message, or `dead_letter`. */
   path: "mqb.dlq.path",
   /** For a middleware: the SDK's `outputDigest` of the endpoint that rejected the message. */
@@ -34,6 +38,7 @@ export const DEAD_LETTER = {
 interface LetterOrigin {
   readonly route: string;
   readonly step: RouteStep;
+  readonly progress: Progress | undefined;
   readonly path: string;
   readonly output: string | undefined;
   readonly time: number;
@@ -44,6 +49,7 @@ interface LetterOrigin {
 
 /** Adds its failure to a message. The keys that a replay obeys are all set or removed, so a sender cannot choose them. */
 export function toLetter({ message, error, attempts, location }: FailedMessage, origin: LetterOrigin): Message {
+  const { progress } = origin;
   const original = message.metadata;
   const position = positionOf(original).map(([name, value]) => `${name.slice(SOURCE_PREFIX.length)}=${value}`);
   const received = [...original.keys()].filter((key) => configuredValue(original, key) === undefined);
@@ -61,10 +67,19 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
     [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : location && origin.redact(location),
     [DEAD_LETTER.received]: received.length > 0 ? received.join(" ") : undefined,
     [DEAD_LETTER.step]: origin.step,
+    // The first word keeps the value from being empty, because some stores omit an empty header.
+    [DEAD_LETTER.passed]: progress && ["source", ...progress.passed].join(" "),
+    [DEAD_LETTER.awaits]: progress?.awaitsHandler ? "handler" : undefined,
     [DEAD_LETTER.path]: origin.path,
     [DEAD_LETTER.output]: origin.output,
   };
   return message.with({ metadata });
+}
+
+/** Reads the progress that {@link toLetter} has recorded. */
+export function progressOf(metadata: Metadata): Progress | undefined {
+  const passed = metadata.get(DEAD_LETTER.passed)?.split(" ").slice(1);
+  return passed && { passed, awaitsHandler: metadata.has(DEAD_LETTER.awaits) };
 }
 
 /**

@@ -385,7 +385,7 @@ export class BatchRun {
 
     // An abort must not interrupt the dead letters of a source that will not redeliver, because they are the only copy.
     const signal = policy.losesAtStop ? closed : this.assignment.aborted.signal;
-    const outcomes = await deadLetters!.write(step, letters, signal);
+    const outcomes = await deadLetters!.write(step, letters, signal, step);
 
     for (const [at, task] of selected.entries()) {
       const outcome = outcomes[at]!;

@@ -7,11 +7,11 @@ import type { HandlerCaller } from "./caller.ts";
 import { handlerFailure, keysOf } from "./handler.ts";
 
 /**
- * Returns a `send` for the dead letters of a handler: it calls the handler once per letter, and sends the results to `output`.
+ * Returns a `send` for dead letters that have not passed the handler: it calls the handler once per letter, and sends the results to `output`.
  * A letter is accepted if all its results are. It is never retried, and does not hold back the other letters of its key.
  */
 export function throughHandler(
-  output: Pick<Publisher, "send" | "flush">,
+  output: Pick<Publisher, "send">,
   handler: HandlerCaller,
   plan: RoutePlan,
 ): Publisher["send"] {
@@ -38,9 +38,8 @@ export function throughHandler(
     const origins = Uint32Array.from(resultsOf.flatMap((results, index) => results.map(() => index)));
     if (origins.length === 0) return outcomes;
 
-    // Flush while sending, so that a buffering sink does not wait for more messages.
     const results = inheritPositions(batchOf(resultsOf.flat()), letters, origins);
-    const [sent] = await Promise.all([output.send(results, signal), output.flush?.()]);
+    const sent = await output.send(results, signal);
     for (const [at, outcome] of sent?.entries() ?? []) {
       const index = origins[at]!;
       if (outcomes[index]!.type !== "failed" && "error" in outcome) outcomes[index] = outcome;

@@ -45,7 +45,7 @@ export const dlqPeek = defineOperation({
 export const dlqReplay = defineOperation({
   name: "dlq_replay",
   description:
-    "Send dead letters to the handler or the output that rejected them. Letters that fail again remain, as do those of the input.",
+    "Send dead letters through the steps that they have not passed, and then to the target. Those that fail again or cannot be replayed remain.",
   mutates: true,
   input: selectionSchema
     .extend({

@@ -1,4 +1,4 @@
-import { type Expansion, shownPath } from "@mqb/config";
+import { type Expansion, shownPath, withShownPaths } from "@mqb/config";
 import type { Bridge, Route, RoutePlan } from "@mqb/core";
 import {
   addressSystem,
@@ -15,13 +15,13 @@ import {
   RECEIVED_PREFIX,
   SENDER_PREFIX,
 } from "@mqb/core/plugin";
+import { HANDLER } from "@mqb/core/unstable";
 import { DEAD_LETTER, outputDigest } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
 import { type Capture, type DeadLetterQueue, type Letter, ROUTE_CAPTURE, type Settler } from "./queue.ts";
+import { type RemainingSteps, remainingSteps } from "./remaining-steps.ts";
 
 const MAX_ERRORS = 100;
-/** The step of a letter that the handler has rejected, and the path at which it reenters the route. */
-const HANDLER = "handler";
 const WITHOUT_FAILURE = Object.values(DEAD_LETTER).map((key) => [key, undefined] as const);
 
 /** Returns a letter as the route had it when it failed. */
@@ -55,7 +55,12 @@ export interface ReplayTarget {
   readonly edit?: ((letter: Message) => Message) | undefined;
 }
 
-/** Sends dead letters to the handler or the publishers that rejected them. A letter is removed only after it was accepted. */
+/** The way of a letter: its remaining steps, and then the target below its capture. */
+interface Itinerary extends RemainingSteps {
+  readonly capture: Capture;
+}
+
+/** Sends dead letters on from where they have failed. A letter is removed only after the target has accepted it. */
 export class Replay {
   readonly result = { replayed: 0, failed: 0, errors: [] as { id: string; error: string }[] };
   private readonly target: ReplayTarget;
@@ -71,24 +76,28 @@ export class Replay {
   async run(queue: DeadLetterQueue, isSelected: (letter: Letter) => boolean): Promise<void> {
     try {
       const { plan, capture: chosen } = this.target;
-      const viaHandler: Capture = { path: HANDLER, below: plan.output };
       const captures = chosen ? [chosen] : queue.captures;
       // The letter of a middleware must not match the whole output, whose outer middlewares it has already passed.
       const digests = captures.map(({ path, below }) =>
         path === ROUTE_CAPTURE ? path : outputDigest(plan.name, below),
       );
       await queue.settle(isSelected, async (selected, remove) => {
-        const groups = new Map<Capture, Letter[]>([...captures, viaHandler].map((capture) => [capture, []]));
+        const groups = new Map<string, { itinerary: Itinerary; letters: Letter[] }>();
         for (const letter of selected) {
-          const capture = chosen ?? captureOf(letter.message, captures, digests);
-          const obstacle = obstacleOf(letter.message, plan, queue, chosen);
-          if (obstacle) this.fail(letter, obstacle);
-          else if (letter.message.metadata.get(DEAD_LETTER.step) === HANDLER) groups.get(viaHandler)!.push(letter);
-          else if (capture) groups.get(capture)!.push(letter);
-          else this.fail(letter, unknownOutput(captures, this.target.expansion));
+          const itinerary = this.itineraryOf(letter.message, captures, digests);
+          if (typeof itinerary === "string") {
+            this.fail(letter, itinerary);
+            continue;
+          }
+
+          const key = `${itinerary.capture.path} ${itinerary.middlewares.length} ${itinerary.callsHandler}`;
+          const group = groups.get(key) ?? { itinerary, letters: [] };
+          groups.set(key, group);
+          group.letters.push(letter);
         }
-        for (const [capture, letters] of groups) {
-          for (let rest = letters; rest.length > 0; ) rest = await this.replay(rest, capture, remove);
+
+        for (const { itinerary, letters } of groups.values()) {
+          for (let rest = letters; rest.length > 0; ) rest = await this.replay(rest, itinerary, remove);
         }
       });
     } catch (error) {
@@ -102,16 +111,30 @@ export class Replay {
     }
   }
 
+  /** Returns the way of a letter, or else the reason why it cannot be replayed. */
+  private itineraryOf(letter: Message, captures: readonly Capture[], digests: readonly string[]): Itinerary | string {
+    const { plan, expansion, capture: chosen } = this.target;
+    const capture = chosen ?? captureOf(letter, captures, digests);
+    if (!capture) return unknownOutput(captures, expansion);
+
+    // A `dlq` can lie in one branch of a fan-out or `switch`, and the other branches would not get the letter.
+    if (letter.metadata.get(DEAD_LETTER.path) === ROUTE_CAPTURE && capture.path !== ROUTE_CAPTURE)
+      return `it has not entered the target, so it can be replayed only to ${ROUTE_CAPTURE}`;
+
+    const steps = remainingSteps(letter.metadata, plan, capture);
+    return typeof steps === "string" ? withShownPaths(steps, expansion) : { ...steps, capture };
+  }
+
   /** Returns the letters to send again, because the output skipped them after a failure or at the end of a time slice. */
   private async replay(
     letters: readonly Letter[],
-    capture: Capture,
+    itinerary: Itinerary,
     remove: Parameters<Settler>[1],
   ): Promise<Letter[]> {
     const { edit } = this.target;
     const batch = batchOf(letters.map(({ message }) => restore(edit?.(message) ?? message)));
     batch.positions = NO_POSITIONS;
-    const outcomes = await this.send(batch, capture);
+    const outcomes = await this.send(batch, itinerary);
     const settled: Letter[] = [];
     const skipped: Letter[] = [];
     const hasProgress = outcomes?.some((outcome) => outcome.type !== "failed" || !isNotAttempted(outcome.error));
@@ -139,27 +162,53 @@ export class Replay {
     throw hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason }, { cause: outputError });
   }
 
-  private async send(batch: MessageBatch, { path, below }: Capture): Promise<readonly Outcome[] | undefined> {
+  private async send(batch: MessageBatch, itinerary: Itinerary): Promise<readonly Outcome[] | undefined> {
+    const { middlewares, callsHandler, capture } = itinerary;
+    const { path, below } = capture;
     const { plan, bridge, route } = this.target;
     const reject = (reason: string) => hostErrors.CANNOT_REPLAY({ route: plan.name, reason });
-    const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
+
     // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
     const setting = below.output!.requiresPositions;
     if (setting !== undefined) throw reject(`${setting} accepts messages only in source order`);
     const { load } = below.output!;
     if (load) throw reject(`${load.setting} writes only whole inputs; correct the input, and run the load again`);
-    if (!this.opened.has(path)) {
-      const shared = route?.reentry(path);
-      if (shared) return await (async () => await shared.send(batch, this.signal))().catch(allFailed);
-      if (route && !route.hasEnded && route.state !== "running" && route.state !== "scheduled")
-        throw reject(`its state is ${route.state}`);
-      this.opened.set(path, await bridge.openPlanned(plan.name, below, path === HANDLER ? plan : undefined));
+
+    // A running route shares its target and its handler, because they may be exclusive or limit their concurrency.
+    const isOpen = this.opened.has(path);
+    const shared = isOpen ? undefined : route?.reentry(callsHandler ? HANDLER : path);
+    const isBetweenConnections = route && !route.hasEnded && route.state !== "running" && route.state !== "scheduled";
+    if (!isOpen && !shared && isBetweenConnections) throw reject(`its state is ${route.state}`);
+
+    const sink = shared ?? (await this.openTarget(capture));
+    const steps = await bridge.openSteps(
+      plan,
+      { middlewares, callsHandler: callsHandler && !shared, target: below },
+      sink,
+    );
+    try {
+      const outcomes = await trySend(steps, batch, this.signal);
+      // A step must store its state before the letters are removed.
+      await steps.flush?.();
+      return outcomes;
+    } finally {
+      await steps.close();
     }
-    const publisher = this.opened.get(path)!;
-    const sending = (async () => await publisher.send(batch, this.signal))().catch(allFailed);
-    // A buffering sink must not wait for more messages.
-    const [outcomes] = await Promise.all([sending, publisher.flush?.()]);
-    return outcomes;
+  }
+
+  /** Opens the target below a capture for the rest of the replay. */
+  private async openTarget({ path, below }: Capture): Promise<Pick<Publisher, "send">> {
+    const { plan, bridge } = this.target;
+    const publisher = this.opened.get(path) ?? (await bridge.openPlanned(plan, below));
+    this.opened.set(path, publisher);
+
+    return {
+      async send(batch, signal) {
+        // Flush while sending, so that a buffering sink does not wait for more messages.
+        const [outcomes] = await Promise.all([trySend(publisher, batch, signal), publisher.flush?.()]);
+        return outcomes;
+      },
+    };
   }
 
   private fail({ id }: Letter, error: string): void {
@@ -168,27 +217,12 @@ export class Replay {
   }
 }
 
-/** Why a letter must not be replayed: it would skip steps that it has not passed, such as one that masks or validates it. */
-function obstacleOf(
-  { metadata }: Message,
-  plan: RoutePlan,
-  queue: DeadLetterQueue,
-  chosen: Capture | undefined,
-): string | undefined {
-  const step = metadata.get(DEAD_LETTER.step);
-  // The letters of mq-bridge name no step, but it has only the `dlq` of an output.
-  const isOfOutput =
-    step === undefined ? queue.captures.every(({ path }) => path !== ROUTE_CAPTURE) : step === "output";
-  // The letter of a handler that is not in the configuration, such as that of an application, would skip it.
-  const isOfHandler = step === HANDLER && plan.handler !== undefined;
-  if (!isOfOutput && !isOfHandler) {
-    return "it failed before the output, and a replay would skip steps of the route; copy it back to the source instead, without the changes of the steps before the failing one";
+async function trySend(publisher: Publisher, batch: MessageBatch, signal: AbortSignal) {
+  try {
+    return await publisher.send(batch, signal);
+  } catch (error) {
+    return new Array<Outcome>(batch.length).fill(failed(error));
   }
-
-  if (metadata.get(DEAD_LETTER.path) === ROUTE_CAPTURE && chosen && chosen.path !== ROUTE_CAPTURE) {
-    return `it has not passed the middlewares of the output, so it can be replayed only to ${ROUTE_CAPTURE}`;
-  }
-  return undefined;
 }
 
 /**

@@ -40,7 +40,7 @@ export const letterSchema = messageViewSchema.extend({
   reason: z.string().describe("The error code, or the pattern of the error if there is no code"),
   cause: verbatim(z.string()).describe("The id of the cause"),
   error: z.string(),
-  step: z.enum(STEPS).optional().describe("Where it failed. A letter of the input cannot be replayed."),
+  step: z.enum(STEPS).optional().describe("Where it failed. `input` includes the steps before the handler."),
   attempts: z.number().optional(),
   position: z.string().optional().describe("The position in the route's source"),
   failed_at: z.string().optional().describe("An ISO 8601 time"),

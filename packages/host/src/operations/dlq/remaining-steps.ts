@@ -1,0 +1,92 @@
+import { formatPath, type ResolvedMiddleware, type RoutePlan } from "@mqb/core";
+import { type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
+import {
+  HANDLER,
+  type PlannedStep,
+  progressOf,
+  referencesSourceMetadata,
+  stepId,
+  stepsBefore,
+} from "@mqb/core/unstable";
+import { DEAD_LETTER } from "@mqb/sdk/commands";
+import { type Capture, ROUTE_CAPTURE } from "./queue.ts";
+
+const COPY_BACK = "copy it back to the source instead";
+
+/** The part of a route that a letter must pass before it enters a target. */
+export interface RemainingSteps {
+  /** In the order in which a message passes them. */
+  readonly middlewares: readonly ResolvedMiddleware[];
+  /** The route's handler follows them. */
+  readonly callsHandler: boolean;
+}
+
+/**
+ * Returns the steps that a letter has not passed on its way to `capture`, or else the reason why it cannot be replayed.
+ *
+ * The route must begin with exactly the steps that the letter has passed, and the replay applies all others. A letter thus
+ * passes each step of the current route once, like a new message: it skips no mask, and no hash is hashed again.
+ */
+export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Capture): RemainingSteps | string {
+  const isOfRoute = capture.path === ROUTE_CAPTURE;
+  const progress = progressOf(metadata);
+
+  // The configuration that replays the letters of an application cannot name its handler, which they may have passed.
+  const hasHandler = plan.handler !== undefined || progress?.passed.includes(HANDLER);
+  const steps = stepsBefore(plan, isOfRoute ? "output" : capture.path, hasHandler) ?? [];
+
+  if (!progress) {
+    // mq-bridge records nothing. It has only the `dlq` of a target, and no step that masks fields.
+    const isOfMqBridge = !isOfRoute && !metadata.has(DEAD_LETTER.step);
+    if (isOfMqBridge && !steps.some(conceals)) return { middlewares: [], callsHandler: false };
+    return `it failed in the source, or does not record the steps that it has passed; ${COPY_BACK}`;
+  }
+
+  const changed = progress.passed.findIndex((id, index) => !steps[index] || stepId(plan.name, steps[index]) !== id);
+  if (changed >= 0) {
+    const detail = steps[changed] ? `, starting at ${nameOf(steps[changed])}` : "";
+    return `the steps that it has already passed have changed${detail}; restore them for the replay, and put new steps after them`;
+  }
+  if (progress.awaitsHandler && !plan.handler)
+    return `it has not passed the route's handler, which is not in this configuration; ${COPY_BACK}`;
+
+  const remaining = steps.slice(progress.passed.length);
+  for (const step of remaining) {
+    const obstacle = obstacleOf(step, metadata, isOfRoute);
+    if (obstacle) return `it has not passed ${nameOf(step)}, which ${obstacle}; ${COPY_BACK}`;
+  }
+  return {
+    middlewares: remaining.flatMap((step) => (step.kind === "middleware" ? [step.middleware] : [])),
+    callsHandler: remaining.some(({ kind }) => kind === "handler"),
+  };
+}
+
+/** Why a replay cannot apply a step. It runs each one as a step of the target. */
+function obstacleOf(step: PlannedStep, metadata: Metadata, isOfRoute: boolean): string | undefined {
+  const sourceOnly = "can run only as messages are read";
+  if (step.kind === "branches") return sourceOnly;
+  if (step.kind === "handler") return isOfRoute ? undefined : "the letter of a dlq cannot reach";
+
+  // On a target, a codec would encode instead of decode.
+  const { definition, config, children } = step.middleware;
+  if (step.side === "input" && (!definition.output || definition.commands?.role === "codec")) return sourceOnly;
+
+  // Most stores omit this metadata. A filter would then discard the letter, and an edit would write null.
+  const hasSourceMetadata = [...metadata.keys()].some((key) => key.startsWith(SOURCE_PREFIX));
+  if (!hasSourceMetadata && referencesSourceMetadata({ config, children, middlewares: [] }))
+    return "reads metadata of the source that was not stored with it";
+  return undefined;
+}
+
+function conceals(step: PlannedStep): boolean {
+  if (step.kind === "handler") return false;
+
+  const middlewares = step.kind === "branches" ? step.middlewares : [step.middleware];
+  return middlewares.some(({ definition, config }) => definition.commands?.conceals?.(config));
+}
+
+/** Names a middleware by its path in the long form. */
+function nameOf(step: PlannedStep): string {
+  if (step.kind === "middleware") return formatPath(step.middleware.path);
+  return step.kind === "handler" ? "the route's handler" : "the steps of the source's branches";
+}
