@@ -25,6 +25,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     sessions,
     pacer,
     isOpening,
+    deadLetters,
     hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
@@ -43,7 +44,8 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     side,
     drain: scope.drain && { ...scope.drain, idleMs: bridge.drainIdleMs, waitsUntil },
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
-    hasDeadLetter: scope.deadLetters !== undefined,
+    hasDeadLetter: deadLetters !== undefined,
+    deadLetters: deadLetters && { write: (step, failures, signal) => deadLetters.write(step, failures, signal, path) },
     reportDropped(id, error) {
       // The message is already counted as nacked, so it has to be counted as received once more.
       scope.accounting.receive(1);
