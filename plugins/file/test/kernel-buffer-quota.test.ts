@@ -1,8 +1,11 @@
 import { NACK } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { isKernelBuffer } from "@mqb/formats";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { freeKernelBuffers, texts, Workspace } from "./support.ts";
+
+// Test files share modules, and an earlier one may have left all kernel buffers borrowed.
+vi.hoisted(() => vi.resetModules());
 
 const RECORDS = 40_000;
 

@@ -2,12 +2,15 @@ import type {} from "@mqb/core/unstable";
 import { decoderOptions, openDecoder } from "@mqb/dataset";
 import { isKernelBuffer } from "@mqb/formats";
 import { fakeContext } from "@mqb/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { fileConfig, recordSettings } from "../src/config.ts";
 import { ChunkDecoder } from "../src/source/chunk-decoder.ts";
 import type { ByteInput, Chunk } from "../src/source/input.ts";
 import { FsFaults } from "./fs-faults.ts";
 import { freeKernelBuffers, lines, type Source, Workspace } from "./support.ts";
+
+// Test files share modules, and an earlier one may have left all kernel buffers borrowed.
+vi.hoisted(() => vi.resetModules());
 
 /** About 9 MB. */
 const CONTENT = lines(0, 200_000).repeat(4);
