@@ -41,6 +41,11 @@ export interface SdkOutputCapabilities {
 
 /** The members of `EndpointHints` that only plugins read. */
 export interface SdkEndpointHints {
+  /**
+   * Input: the URL or path of the state store through which standbys coordinate. If it is local, `mqb explain` advises
+   * against replicas. Default: they coordinate through the source's own server.
+   */
+  readonly checkpointStore?: string | null | undefined;
   /** The names for the messaging attributes of OpenTelemetry spans. They are exported, so they must not contain secrets. */
   readonly messaging?:
     | {

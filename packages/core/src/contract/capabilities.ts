@@ -272,11 +272,6 @@ export interface EndpointHints extends EndpointHintsSlot {
    */
   readonly scaling?: "shared" | "standby" | "independent" | undefined;
   /**
-   * Input: the URL or path of the state store through which standbys coordinate. If it is local, `mqb explain` advises
-   * against replicas. Default: they coordinate through the source's own server.
-   */
-  readonly checkpointStore?: string | null | undefined;
-  /**
    * Input: the setting that would make redelivery durable, such as `enable_nack: true`. It is suggested as the remedy
    * when the route is only `at_most_once`. Default: none.
    */
