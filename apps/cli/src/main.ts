@@ -121,7 +121,7 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
         format: request.format ?? (isBrief ? "brief" : "plain"),
         paint: toStdout ? undefined : (name, label) => output.paint(name, label),
         redactor: output.redactor,
-        write: (line) => (toStdout ? output.result(line) : output.log(line, isBrief)),
+        write: (line) => (toStdout ? output.result(line) : output.log(line)),
         now: Date.now,
       });
     },

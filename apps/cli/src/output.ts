@@ -14,6 +14,9 @@ export interface Streams {
 const COLORS = { debug: 90, info: 32, note: 36, warn: 33, warning: 33, error: 31 } as const;
 const STACK_LINES = 6;
 const MAX_LOGGED = 100;
+/** The errors that list failures which a route has logged, one per line. */
+const SUMMARIES: readonly unknown[] = [hostErrors.COPY_DROPPED.code, hostErrors.ROUTES_FAILED.code];
+const LISTED_FAILURE = /\n {2}(route \S+: (?:dropped \d+ messages?: )?)?(.+)/g;
 
 /**
  * Results go to standard output and everything else to standard error.
@@ -65,9 +68,9 @@ export class Output {
     this.write(this.streams.stderr(), this.redactor.text(text));
   }
 
-  /** Writes a log line. With `isBrief`, the final error does not repeat a cause that the line shows. */
-  log(line: string, isBrief: boolean): void {
-    if (isBrief && this.logged.length < MAX_LOGGED) this.logged.push(line);
+  /** Writes a log line, and remembers the latest ones, so that the final error does not repeat them. */
+  log(line: string): void {
+    if (this.logged.push(line) > MAX_LOGGED) this.logged.shift();
     this.notice(line);
   }
 
@@ -95,12 +98,16 @@ export class Output {
     await Promise.all([...this.used].map(flushOne));
   }
 
+  /** Describes an error. If it lists earlier failures, it omits those that the log has just shown. */
   private describe(error: unknown): string {
-    if (codeOf(error) !== hostErrors.COPY_DROPPED.code) return describeError(error);
-    const { message, cause } = error as Error;
-    const isNew = (text: string): boolean => !this.logged.some((line) => line.includes(text));
-    const causes = describeError(cause).split("; ").filter(isNew);
-    return causes.length > 0 ? `${message}: ${causes.join("; ")}` : message;
+    const text = describeError(error);
+    if (!SUMMARIES.includes(codeOf(error))) return text;
+
+    return text.replace(LISTED_FAILURE, (line, route: string | undefined, cause: string) => {
+      const shown = this.redactor.text(cause);
+      if (!this.logged.some((entry) => entry.includes(shown))) return line;
+      return route === undefined ? "" : `\n  ${route}see the error above`;
+    });
   }
 
   private write(stream: NodeJS.WritableStream, text: string): void {

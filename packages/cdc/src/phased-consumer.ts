@@ -140,8 +140,9 @@ function checkRepeatedRows({ from, keyless, openStream, checkpoint, context, tar
 
   const table = `${sourceTableName(from)} of ${target}`;
   if (!openStream && !checkpoint && keyless?.some((other) => compareTables(other, from) === 0)) {
-    const hint = "the table has no primary key; run the copy again with --overwrite, or into an empty target";
-    return scanErrors.INTERRUPTED({ target: table, rows: from.rows }, { hint });
+    const hint = "the table has no primary key; empty the target and run it again";
+    const copyHint = "the table has no primary key; run the copy again with --overwrite";
+    return scanErrors.INTERRUPTED({ target: table, rows: from.rows }, { hint, copyHint });
   }
 
   context.log.warn(

@@ -38,6 +38,7 @@ export {
   parseErrorReply,
   receivedError,
 } from "./errors/reply-error.ts";
+export { markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";

@@ -43,12 +43,12 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   ITEM_NOT_JSON: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the payload is not JSON, so it cannot be an item of a JSON array",
-    hint: "use format: raw, or add a dead_letter or a dlq to keep such messages",
+    hint: "to write payloads of any kind, set format=raw on the target",
   }),
   RAGGED_ROW: errorRow<FileLocation & { line: number | undefined; fields: number; columns: number }>({
     kind: "permanent",
     message: (p) => `${at(p)}${lineSuffix(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
-    hint: "correct the row, check csv.separator, skip lines before the header with ?csv.skip=N, or read such rows with ?csv.on_ragged=warn, which drops extra fields",
+    hint: "if csv.separator is right, read such rows with ?csv.on_ragged=warn, which drops extra fields",
   }),
   INVALID_UTF8: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
@@ -104,7 +104,8 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   CSV_NOT_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
     message: (p) => `a CSV row needs a JSON object with at least one field; this payload is ${p.what}`,
-    hint: "for delimited text, add ?format=csv to the source; to write each payload as one cell, append '|edit?wrap=line' to the target",
+    hint: "to write each payload as one cell, add the step `edit: { wrap: line }`",
+    copyHint: "to write each payload as one cell, append '|edit?wrap=line' to the target",
   }),
   CSV_TOO_DEEP: errorRow<Record<string, never>>({
     kind: "permanent",
@@ -128,8 +129,8 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   CSV_NEW_COLUMN: errorRow<{ key: string; columns: readonly string[] }>({
     kind: "connection",
     message: (p) =>
-      `the CSV output has no column for the field ${listNames([p.key])} (columns: ${listNames(p.columns)})`,
-    hint: "list every field in csv.columns and write a new file (mqb copy adds columns by itself only if it ends and creates an uncompressed local file), or set csv.on_mismatch to warn (omit the field) or fail (reject the record)",
+      `the CSV target has no column for the field ${listNames([p.key])} (columns: ${listNames(p.columns)})`,
+    hint: "list every field in csv.columns, and write a new file",
   }),
   CSV_COLUMN_NAME: errorRow<Record<string, never>>({
     kind: "config",

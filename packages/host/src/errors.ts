@@ -149,16 +149,15 @@ export const hostErrors = defineErrors("MQB_HOST", {
     kind: "config",
     message: (p) => `invalid filter expression "${p.expression}"`,
   }),
-  COPY_DROPPED: errorRow<{ rows: string; delivered: number }>({
+  COPY_DROPPED: errorRow<{ rows: string; causes: readonly string[]; hint: string | undefined }>({
     kind: "permanent",
-    message: (p) => `copy did not deliver every row it read (${p.rows})`,
-    hint: (p) =>
-      `${p.delivered === 0 ? "no row arrived: check that the target accepts the source's format; " : ""}append '|dlq?endpoint=file:dead.jsonl' to the target to keep rejected rows, or discard them with --on-error drop`,
+    message: (p) => `copy did not deliver every row it read (${p.rows})${list(p.causes)}`,
+    hint: (p) => p.hint,
   }),
-  COPY_STOPPED: errorRow<{ rows: string; remedies: readonly string[] }>({
+  COPY_STOPPED: errorRow<{ cause: string; consequences: readonly string[]; hint: string | undefined }>({
     kind: "permanent",
-    message: (p) => `copy failed after ${p.rows}`,
-    hint: (p) => p.remedies.join("; "),
+    message: (p) => `copy ${p.cause}.${list(p.consequences)}`,
+    hint: (p) => p.hint,
   }),
   COPY_OUTPUT_CLOSED: errorRow<{ rows: string; effect: string }>({
     kind: "permanent",
@@ -220,8 +219,8 @@ export const hostErrors = defineErrors("MQB_HOST", {
   }),
   ABANDONED: errorRow<{ reasons: readonly string[] }>({
     kind: "permanent",
-    message: (p) => `the shutdown timeout expired before the output confirmed every message${list(p.reasons)}`,
-    hint: "raise --shutdown-timeout or MQB_SHUTDOWN_TIMEOUT; an input that can redeliver repeats these messages",
+    message: (p) => `the shutdown timeout expired before the target confirmed every message${list(p.reasons)}`,
+    hint: "raise --shutdown-timeout or MQB_SHUTDOWN_TIMEOUT; a source that can redeliver repeats these messages",
   }),
   STOP_TIMEOUT: errorRow<{ seconds: number }>({
     kind: "permanent",

@@ -166,5 +166,5 @@ interface PendingSend {
 }
 
 function closedError(): Error {
-  return errors.ABORTED({ target: "the buffer middleware", reason: "it was closed before it had sent the messages" });
+  return errors.ABORTED({ target: "the buffer step", reason: "it was closed before it had sent the messages" });
 }

@@ -54,11 +54,7 @@ export const errors = defineErrors("MQB", {
   REQUEST_TIMEOUT: common("retryable", (target) => `a request to ${target} timed out`),
   REQUEST_FAILED: common("retryable", (target) => `a request to ${target} failed`),
   INVALID_RESPONSE: common("permanent", (target) => `invalid response from ${target}`),
-  MESSAGE_TOO_LARGE: common(
-    "permanent",
-    (target) => `the message is too large for ${target}`,
-    "raise the limit, or add a dead_letter or a dlq to keep such messages",
-  ),
+  MESSAGE_TOO_LARGE: common("permanent", (target) => `the message is too large for ${target}`),
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
   NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),
   LOOKUP_WRITE_REJECTED: common("permanent", (target) => `the write of a lookup was rejected by ${target}`),
@@ -74,7 +70,8 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
   UNKNOWN: errorRow<{ problem: string }>({
     kind: "config",
     message: (p) => p.problem,
-    hint: "correct the name, quote it if it is text in a filter, or pass --allow-missing-fields if only some messages have it",
+    hint: "correct the name; in a filter, text needs quotes",
+    copyHint: "if the name is right and only some messages have it, pass --allow-missing-fields",
   }),
   NOT_HIDDEN: errorRow<{ problem: string }>({
     kind: "config",
@@ -92,8 +89,8 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
   }),
   NOT_ENABLED: errorRow<Record<string, never>>({
     kind: "permanent",
-    message: () => "the message is a change event, but the input is not a change stream and apply_changes is not set",
-    hint: "set apply_changes: true on the output if every sender may delete data, or apply_changes: false to append events",
+    message: () => "the message is a change event, but the source is not a change stream and apply_changes is not set",
+    hint: "set apply_changes: true on the target if every sender may delete data, or apply_changes: false to append events",
   }),
   RECOPY: errorRow<{ table: string; reason: string }>({
     kind: "config",

@@ -90,8 +90,8 @@ export const peek = pollSource<Config, Client, GetMessage>({
     const { queue, channel, messageCount, consumerCount } = await openChannel(context);
     const tooMany = () => {
       const reason = `it has ${messageCount} messages, and a peek holds at most ${config.peek_limit} (peek_limit)`;
-      const hint = `pass --limit N for the first messages, or set peek_limit=${messageCount}`;
-      return errors.INVALID_CONFIG({ target, reason }, { hint });
+      const hint = `set peek_limit=${messageCount}`;
+      return errors.INVALID_CONFIG({ target, reason }, { hint, copyHint: "pass --limit N for the first messages" });
     };
     let skipping = Math.max(messageCount - (config.peek_last ?? Infinity), 0);
     if (Math.min(messageCount, skipping + messageLimit) > config.peek_limit) throw tooMany();

@@ -107,7 +107,7 @@ export class Publisher {
   private encodingError(cause: unknown): MqbError {
     const { target } = this;
     if (!(cause instanceof RangeError)) return classifyError(cause, target, classify);
-    const hint = "remove metadata, or add a dead_letter or a dlq to keep such messages";
+    const hint = "remove metadata from the message";
     return errors.MESSAGE_TOO_LARGE({ target, reason: "its headers exceed 64 KiB" }, { cause, hint });
   }
 

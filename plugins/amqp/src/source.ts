@@ -72,7 +72,8 @@ export async function backlog(context: BacklogContext<Config, Client>): Promise<
 
 /** @throws A `config` error if the options cannot be honored for this type of queue. */
 function readerOf(type: QueueType, config: Config, context: OpenContext, target: string): Source<Config, Client> {
-  const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
+  const invalid = (reason: string, hint: string, copyHint = hint) =>
+    errors.INVALID_CONFIG({ target, reason }, { hint, copyHint });
   if (type === "stream") {
     if (context.storesDeadLetters && config.stream_offset === "next")
       throw invalid("it is a stream queue", "add arguments: { x-queue-type: stream } to the endpoint of the dlq");
@@ -87,7 +88,8 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
     if (type === "classic")
       throw invalid(
         "a copy that follows would withhold the unmatched messages from other consumers",
-        "pass --drain, or set exit_on_empty",
+        "set exit_on_empty: true",
+        "pass --drain",
       );
     throw invalid(
       "it is not a classic queue, so returning the unmatched messages counts toward their delivery limit",
@@ -103,7 +105,7 @@ function readerOf(type: QueueType, config: Config, context: OpenContext, target:
     throw invalid(reason, VIA_FILE_HINT);
   }
   if (context.drain) return peek;
-  const hint = "omit --follow or set exit_on_empty; to watch new messages, read their exchange with ?exchange=NAME";
+  const hint = "to watch new messages, read their exchange with ?exchange=NAME";
   throw invalid(
     "a peek cannot follow a classic queue, because it would withhold every message from its consumers",
     hint,

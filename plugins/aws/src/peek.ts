@@ -31,12 +31,14 @@ export function openPeek(
   context: ConnectorContext<Config, Client>,
 ): Poller<SqsMessage> {
   const { client, config, session, target, messageLimit = Infinity } = context;
-  const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
+  const invalid = (reason: string, hint: string, copyHint = hint) =>
+    errors.INVALID_CONFIG({ target, reason }, { hint, copyHint });
   const moves = config.selective && !config.peek;
   const tooMany = () =>
     invalid(
       `it has about ${count} messages, and a peek hides at most ${config.peek_limit} (peek_limit)`,
-      "pass --limit N for some of the messages, or raise peek_limit",
+      "raise peek_limit",
+      "pass --limit N for some of the messages",
     );
   if (count === undefined)
     throw invalid("a peek is unsafe without knowing the queue's redrive policy", "grant sqs:GetQueueAttributes");
@@ -47,7 +49,8 @@ export function openPeek(
   if (!context.drain)
     throw invalid(
       "a peek cannot follow a queue, because it would hide every message",
-      "omit --follow, or set exit_on_empty",
+      "set exit_on_empty: true",
+      "omit --follow",
     );
   if (Math.min(count, messageLimit) > config.peek_limit) throw tooMany();
   const rows = session.get(PEEKED);

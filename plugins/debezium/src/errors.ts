@@ -2,7 +2,8 @@ import { describeError, errors, isMqbError, type MqbError } from "@mqb/sdk";
 
 /** The permanent error of one message. */
 export function rejected(reason: string, hint: string): MqbError {
-  return errors.REJECTED({ target: "the debezium middleware", reason }, { hint });
+  const target = "the debezium step";
+  return errors.REJECTED({ target, reason }, { hint, subject: target });
 }
 
 /** Converting a message does no I/O, so any error is permanent. */

@@ -33,7 +33,6 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
   NOT_AN_OBJECT: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () => "the expression requires a structured JSON object as payload",
-    hint: "add ?format=csv to the source if it is CSV, use only meta. fields, or filter out such messages first",
   }),
   NOT_A_BOOLEAN: errorRow<{ type: string }>({
     kind: "permanent",

@@ -14,7 +14,8 @@ export const fileErrors = defineErrors("MQB_FILE", {
   CANNOT_APPEND: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `cannot append to ${p.path}, because ${p.reason}`,
-    hint: "write to another file, or replace it with mqb copy --overwrite",
+    hint: "write to another file",
+    copyHint: "to replace the file, pass --overwrite",
   }),
   LOCKED: errorRow<{ path: string; holder: string }>({
     kind: "connection",

@@ -66,8 +66,7 @@ export function classify(error: unknown, target: string): MqbError | undefined {
 export function tooLarge(error: unknown, requests: readonly Uint8Array[], target: string): MqbError | undefined {
   const size = statusOf(error) && TOO_LARGE.exec(reasonOf(error))?.[1];
   if (!size || !requests.some(({ length }) => length === Number(size))) return undefined;
-  const hint =
-    "raise the server's limit (max_decoding_message_size), or add a dead_letter or a dlq to keep such messages";
+  const hint = "raise the server's limit (max_decoding_message_size)";
   return errors.MESSAGE_TOO_LARGE({ target, reason: reasonOf(error) }, { hint });
 }
 

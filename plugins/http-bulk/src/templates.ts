@@ -1,5 +1,5 @@
 /** Compiles the templates of request paths and entries. */
-import { type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
+import { type Clock, type MessageBatch, Template } from "@mqb/sdk";
 import { type Api, isIndexName } from "./api.ts";
 import type { Upsert } from "./config.ts";
 
@@ -28,7 +28,7 @@ function required(
   return (batch, index) => {
     const rendered = constant ?? template.resolve(batch, index);
     if (rendered !== undefined) return rendered;
-    throw errors.REJECTED({ target, reason: `a value of the template ${text} is missing, null or invalid` });
+    throw template.missingValue(batch, index, target, "its request");
   };
 }
 

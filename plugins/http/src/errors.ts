@@ -7,6 +7,7 @@ export const httpErrors = defineErrors("MQB_HTTP", {
   UNREACHABLE: errorRow<Failure>({
     kind: "retryable",
     message: (p) => `${p.target} could not be reached: ${p.reason}`,
+    hint: "check the address and that the server is running",
   }),
   INTERRUPTED: errorRow<Failure>({
     kind: "retryable",

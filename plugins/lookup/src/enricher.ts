@@ -127,7 +127,7 @@ export class Enricher {
   /** Fails an invalid message according to `on_error`. */
   private fail(enriched: EnrichedBatch, index: number, cause: unknown): void {
     const onError = this.policies.on_error;
-    if (onError === "fail") enriched.fail(index, errors.FAILED({}, { cause, onError }), onError);
+    if (onError === "fail") enriched.fail(index, errors.FAILED({}, { cause, onError, subject: "the lookup" }), onError);
     else enriched.fail(index, cause, onError === "drop" ? onError : undefined);
   }
 

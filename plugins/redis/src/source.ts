@@ -105,10 +105,9 @@ async function findRange(context: ConnectorContext<Config, Client>): Promise<Ran
   const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
   const until = config.until == null ? newest : predecessor(`${Math.max(0, Date.parse(config.until))}`);
   if (config.until != null && !context.drain?.endsAtBacklog) {
-    const hint = "omit --follow and --wait, or set exit_on_empty: true and drain_end: backlog";
     throw errors.INVALID_CONFIG(
       { target: context.target, reason: "until requires a drain that ends at the backlog" },
-      { hint },
+      { hint: "set exit_on_empty: true and drain_end: backlog", copyHint: "omit --follow and --wait" },
     );
   }
   const end = compareIds(until, newest) < 0 ? until : newest;

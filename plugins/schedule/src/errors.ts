@@ -9,6 +9,6 @@ export const scheduleErrors = defineErrors("MQB_SCHEDULE", {
   RUN_DROPPED: errorRow<{ count: number; cause: string }>({
     kind: "permanent",
     message: ({ count, cause }) => `the run dropped ${count} messages: ${cause}`,
-    hint: "add a dead_letter to the route, or set on_error: drop to accept that",
+    hint: "to save such messages, add a dead_letter to the route",
   }),
 });

@@ -374,7 +374,7 @@ export class ScheduledRoute implements Route {
 
   private logFailure(error: unknown): void {
     const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    this.context.log.error(`route ${this.name}: ${describeError(error)}`, hint === undefined ? undefined : { hint });
+    this.context.log.error(`failed: ${describeError(error)}`, hint === undefined ? undefined : { hint });
   }
 
   private finish(error: unknown): void {

@@ -10,7 +10,7 @@ export const sqliteErrors = defineErrors("MQB_SQLITE", {
   NOT_FOUND: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `there is no database ${p.path}`,
-    hint: "check the path, which is relative in sqlite://app.db and absolute in sqlite:///app.db; outputs create it unless the URL has a mode, inputs with ?mode=rwc",
+    hint: "check the path, which is relative in sqlite://app.db and absolute in sqlite:///app.db",
   }),
   FILE_REMOVED: errorRow<{ target: string }>({
     kind: "config",

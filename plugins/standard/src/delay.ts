@@ -38,7 +38,7 @@ export const delay = defineMiddleware({
     return wrapPublisher(inner, {
       async send(batch, signal) {
         if (delay_ms > 0 && !(await sleep(clock, delay_ms, signal, closing.signal)))
-          throw errors.ABORTED({ target: "the delay middleware", reason: "the messages were not sent" });
+          throw errors.ABORTED({ target: "the delay step", reason: "the messages were not sent" });
         return inner.send(batch, signal);
       },
       close() {

@@ -32,7 +32,7 @@ export const last = defineMiddleware({
   input(inner, { count }, context) {
     if (context.drain && !context.below.advances) return lastMessages(inner, count, context);
     const reason = "it needs a drain of an input that neither consumes its messages nor stores a position";
-    throw errors.INVALID_CONFIG({ target: "the last middleware", reason });
+    throw errors.INVALID_CONFIG({ target: "the last step", reason });
   },
 });
 

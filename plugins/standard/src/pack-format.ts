@@ -166,7 +166,7 @@ function metadataBlocks(batch: MessageBatch) {
       if (invalidKey !== undefined) {
         rejections ??= new Map();
         const reason = `its metadata ${JSON.stringify(invalidKey)} contains a lone surrogate, which cannot be encoded as UTF-8`;
-        rejections.set(index, errors.REJECTED({ target: "the pack middleware", reason }));
+        rejections.set(index, errors.REJECTED({ target: "the pack step", reason }));
         continue;
       }
       last = metadata;

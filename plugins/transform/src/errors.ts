@@ -21,5 +21,5 @@ export function invalidConfig(middleware: string, reason: string, options?: MqbE
 
 /** Returns the error for a message that a middleware cannot process. */
 export function rejected(middleware: string, reason: string, options?: MqbErrorOptions): MqbError {
-  return commonErrors.REJECTED({ target: middleware, reason }, options);
+  return commonErrors.REJECTED({ target: middleware, reason }, { ...options, subject: middleware });
 }

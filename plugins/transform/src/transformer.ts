@@ -98,7 +98,7 @@ export class Transformer implements Stage {
   }
 
   private passOrReject({ payload, metadata }: Message, failure: Failure): Message {
-    if (!this.passThrough) throw errors.FAILED(failure);
+    if (!this.passThrough) throw errors.FAILED(failure, { subject: "transform" });
     return new Message(payload, new Map(mapOldRow(metadata, () => undefined)).set(ERROR_KEY, failureText(failure)));
   }
 

@@ -1,5 +1,3 @@
-import { coreErrors } from "@mqb/core";
-import { codeOf } from "@mqb/core/plugin";
 import { describeCounts, groupDigits, type Notice, type OutputOf, operations, type Progress } from "@mqb/host";
 import { Argument, Option } from "commander";
 import { defineCommand, integerOption, PLUGIN_OPTION, SHUTDOWN_OPTION } from "../command.ts";
@@ -143,12 +141,7 @@ The extension of a path selects its format: .csv, .tsv, .json or .jsonl, optiona
     };
     const result = await host
       .execute(operations.copy, input, { signal: runtime.stop, onProgress, onNotice })
-      .finally(() => hasProgressLine && output.notice(CLEAR_LINE))
-      .catch((error: unknown) => {
-        if (codeOf(error) === coreErrors.START_TIMEOUT.code)
-          output.notice("for mqb copy, the startup timeout is set with --startup-timeout SECS\n");
-        throw error;
-      });
+      .finally(() => hasProgressLine && output.notice(CLEAR_LINE));
     if (result.outcome === "output_closed") return;
     if (result.uses_stdout) output.notice(`${summaryLine(result)}\n`);
     else output.result(`${summaryLine(result)}\n`);

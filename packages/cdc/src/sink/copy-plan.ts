@@ -1,4 +1,4 @@
-import type { OpenContext } from "@mqb/sdk";
+import type { MqbErrorOptions, OpenContext } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import {
   type ColumnInfo,
@@ -52,7 +52,11 @@ type Shape = Pick<CopyPlan, "definition" | "key"> & {
   readonly kept: readonly ColumnInfo[];
 };
 
-export const OVERWRITE_HINT = "empty the table, or replace its rows with --overwrite (load_mode: replace)";
+/** Returns the error for a table whose rows only an explicit overwrite may replace. */
+export function needsOverwrite(request: CopyRequest, reason: string): Error {
+  const copyHint = "to replace its rows, pass --overwrite";
+  return refusal(request, reason, "to replace its rows, set `load_mode: replace` on the target", { copyHint });
+}
 
 /**
  * Compares a target table with its source. It changes no row, but adds new columns to a table that mqb created.
@@ -88,7 +92,7 @@ export async function planCopy(request: CopyRequest, eventKey: readonly string[]
   const keepsKeys =
     hasRows && followsSourceTables(config) && !isOwn && config.load_mode !== "replace" && !record.isCreated;
   if (keepsKeys && key.length === 0)
-    throw refusal(request, "it already has rows, and no key to compare them by", OVERWRITE_HINT);
+    throw needsOverwrite(request, "it already has rows, and no key to compare them by");
   const needsPrevious = keepsKeys || (hasRows && key.length > 0 && kept.length > 0);
   const previous = needsPrevious ? new PreviousRows(info, key, kept, ddl.dialect.quote) : undefined;
   return { mode: "replace", definition, key, previous, keepsKeys, replacesOtherRows: hasRows && !isOwn, record };
@@ -122,7 +126,7 @@ function claimRows(request: CopyRequest): { others: readonly SourceId[]; isOwn: 
     throw refusal(
       request,
       `it holds the rows of ${others[0]!.table} from ${others[0]!.origin}`,
-      "mirror into another table or database, or replace those rows with --overwrite (load_mode: replace)",
+      "mirror into another table or database",
     );
   return { others, isOwn, appends };
 }
@@ -131,8 +135,13 @@ export function isSame(a: SourceId, b: SourceId): boolean {
   return a.origin === b.origin && a.table === b.table;
 }
 
-export function refusal({ table, source }: CopyRequest, reason: string, hint: string): Error {
-  return errors.MIRROR({ source: source.table, target: table.target, reason, hint });
+export function refusal(
+  { table, source }: CopyRequest,
+  reason: string,
+  hint: string,
+  options?: MqbErrorOptions,
+): Error {
+  return errors.MIRROR({ source: source.table, target: table.target, reason, hint }, options);
 }
 
 function withSources({ record }: MirroredTable, sources: readonly SourceId[]): MirrorRecord {

@@ -23,7 +23,7 @@ import {
   writeUncovered,
 } from "@mqb/sql/unstable";
 import type { CopyConnection } from "./copy-connection.ts";
-import { type CopyPlan, type CopyRequest, isSame, OVERWRITE_HINT, planCopy, refusal } from "./copy-plan.ts";
+import { type CopyPlan, type CopyRequest, isSame, needsOverwrite, planCopy, } from "./copy-plan.ts";
 
 interface CopySetup extends CopyRequest {
   /** Throws in a transaction of a former leader. */
@@ -180,8 +180,7 @@ export class TableCopy {
     const { table } = this.setup;
     const { previous, keepsKeys, record } = this.plan!;
     const lost = keepsKeys ? await previous!.countLost(database) : 0;
-    if (lost > 0)
-      throw refusal(this.setup, `it already has rows, and the source lacks ${lost} of them`, OVERWRITE_HINT);
+    if (lost > 0) throw needsOverwrite(this.setup, `it already has rows, and the source lacks ${lost} of them`);
     await previous?.restore(database);
     const traits = await database.traits(table.name);
     const columns = record.isDescribed ? record.columns : traits?.columns.map((column) => [column, ""] as const);

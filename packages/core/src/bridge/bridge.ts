@@ -195,7 +195,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
       const named = run.endpoints && new Map([...endpoints, ...Object.entries(run.endpoints)]);
       const own = { ...scopeOf(name), references: named ? referencesTo(named) : references };
-      const { plan, problems, notices = [] } = checkEitherForm(name, config, { ...scope, references: own.references });
+      const { plan, problems, notices = [], writtenPath } = checkEitherForm(name, config, own);
       logWarnings(own.log, `route ${name}: `, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
@@ -205,7 +205,7 @@ export function createBridge(options: BridgeOptions): Bridge {
       const module = plan.handler?.module;
       if (module && !scope.loadHandler) throw coreErrors.CANNOT_LOAD_HANDLER({ file: module.file });
       for (const notice of notices) own.log.info(`route ${name}: ${notice}`);
-      const route = createRoute(plan, run, own);
+      const route = createRoute(plan, run, { ...own, syntax: run.syntax ?? { form: "library", writtenPath } });
       routes.set(name, route);
       return route;
     },

@@ -5,6 +5,7 @@ import type { Closing, OpenContext, Side, TableContext } from "../contract/conte
 import { Session } from "../contract/session.ts";
 import { UNPACED } from "../contract/slow-step.ts";
 import { type StateStore, type StoreOptions, storeScheme } from "../contract/store.ts";
+import { nameStep } from "../route/failure/advice.ts";
 import { Accounting, NestedAccounting, sideInputAccounting } from "../route/status/accounting.ts";
 import { describeNothing } from "./describe.ts";
 import { getOrCreate } from "../util/get-or-create.ts";
@@ -39,6 +40,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
   return {
     ...visible,
     path,
+    stepName: isEndpoint(component) ? undefined : bridge.syntax && nameStep(component.path, bridge.syntax),
     side,
     drain: scope.drain && { ...scope.drain, idleMs: bridge.drainIdleMs, waitsUntil },
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),

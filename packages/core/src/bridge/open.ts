@@ -74,7 +74,7 @@ export async function openConsumer(
     source = scope.requests.wrap(source, transportCapabilities(resolved));
   }
   if (context.drain && needsIdleTimeout(resolved)) {
-    source = untilIdle(source, resolved.type, scope, context.drain.waitsUntil);
+    source = untilIdle(source, resolved.label, scope, context.drain.waitsUntil);
   }
   const keepsUnsettled = scope.accounting.policy.afterNack === "lost" && resolved.path.length === 1;
   if (keepsUnsettled && scope.deadLetters) source = withUnsettledLetters(source, scope.deadLetters, scope);

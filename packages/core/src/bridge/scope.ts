@@ -7,6 +7,7 @@ import type { StoreContext } from "../contract/plugin.ts";
 import type { Session } from "../contract/session.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
+import type { RouteSyntax } from "../route/failure/advice.ts";
 import type { RouteRequests } from "../route/failure/requests.ts";
 import type { AckGate } from "../route/state/ack-gate.ts";
 import type { Pacer } from "../route/state/pacer.ts";
@@ -25,6 +26,8 @@ export interface BridgeScope extends StoreContext {
   readonly graceMs?: number | undefined;
   readonly drainWaitsUntil?: number | undefined;
   readonly reuseBuffers: boolean;
+  /** Absent outside a route. */
+  readonly syntax?: RouteSyntax;
   readonly redact?: OpenContext["redact"];
   readonly loadHandler?: ((module: HandlerModule, baseDir: string) => Promise<Handler | BatchHandler>) | undefined;
 }

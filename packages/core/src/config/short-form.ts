@@ -1,5 +1,6 @@
 import type { References } from "../contract/definition.ts";
 import type { Registry } from "../plugin/registry.ts";
+import type { RouteSyntax } from "../route/failure/advice.ts";
 import { type CheckedRoute, checkRoute } from "./check-route.ts";
 import { Problems } from "./problem.ts";
 import { isMap } from "./value-type.ts";
@@ -20,7 +21,7 @@ export function checkEitherForm(
   name: string,
   raw: unknown,
   { registry, references, baseDir }: Scope,
-): CheckedRoute & { readonly notices?: readonly string[] } {
+): CheckedRoute & Pick<RouteSyntax, "writtenPath"> & { readonly notices?: readonly string[] } {
   if (!isShortRoute(raw)) return checkRoute(registry, name, raw, references);
 
   const uris = registry.service("uris");
@@ -40,5 +41,5 @@ export function checkEitherForm(
   const problems = [...expansion.problems, ...located];
 
   if (!plan || problems.some(({ level }) => level === "error")) return { problems };
-  return { plan, problems, notices: expansion.notices };
+  return { plan, problems, notices: expansion.notices, writtenPath: (path) => expansion.writtenPath(path) };
 }

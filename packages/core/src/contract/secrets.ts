@@ -161,13 +161,21 @@ const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
 
 /**
  * Returns a URL for errors and status: without its login and query, and with `***` for every path segment that could be
- * a token, because webhooks carry their secret there.
+ * a token, because webhooks carry their secret there. A placeholder such as `${payload:id}` is shown as it was written.
  * @example
  * displayUrl(new URL("https://u:p@example.com/hooks/x7Kq9mZp2Lw8Rt4v?a=1")); // "https://example.com/hooks/***"
  */
 export function displayUrl({ protocol, host, pathname }: Pick<URL, "protocol" | "host" | "pathname">): string {
-  const path = pathname.replace(/[^/]+/g, (segment) => (mayBeToken(segment) ? MASK : segment));
+  const path = pathname.replace(/[^/]+/g, displaySegment);
   return maskTokens(`${protocol}//${host}${path}`);
+}
+
+/** It names a part of a message, and contains no value. `URL` has encoded its braces and spaces. */
+const PLACEHOLDER = /\$(?:\{|%7B)(?:payload|metadata|header|message|gen):(?!-)(?:[\w.| -]|%20|%7C)+(?:\}|%7D)/gi;
+
+function displaySegment(segment: string): string {
+  if (mayBeToken(segment.replace(PLACEHOLDER, ""))) return MASK;
+  return segment.replace(PLACEHOLDER, (placeholder) => decodeURIComponent(placeholder));
 }
 
 function mayBeToken(segment: string): boolean {

@@ -10,6 +10,8 @@ declare module "../plugin.ts" {
   interface OpenContext {
     /** Counters that an input or input middleware updates when it removes, rejects or splits messages. */
     readonly accounting: Accounting;
+    /** For a middleware of a route: how errors name it, such as `step 1 (lookup)`. See `markStep`. */
+    readonly stepName?: string | undefined;
     /** For an input middleware: the policy for transient failures, if the route retries messages itself. */
     readonly retries?: Retries | undefined;
     /** For an input or input middleware: the route's open `dead_letter`, if it has one. */

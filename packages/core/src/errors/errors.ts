@@ -23,22 +23,6 @@ const [config, connection, permanent, retryable] = [
   kind("retryable"),
 ];
 
-const DLQ_OR_DROP =
-  "(mqb copy: append '|dlq?endpoint=file:dead.jsonl' to the target), or discard it with the route's on_error: drop (mqb copy: --on-error drop)";
-/** By the location of the failure. `component` is a middleware whose own `on_error` is `fail`. */
-const WAYS_FORWARD = {
-  attempts:
-    "fix the cause, raise the route's max_attempts, or set such records aside with its dead_letter (mqb copy: append '|retry|dlq?endpoint=file:dead.jsonl' to the target)",
-  handler:
-    "fix the handler or the record, or set such records aside with a route's dead_letter; a dlq step does not take the failures of a handler",
-  outage: "run it again when the server is available",
-  letters: "fix the handler or the target: so many records have failed in a row that they are probably not at fault",
-  output: `correct the record, add a dead_letter to the route ${DLQ_OR_DROP}`,
-  input: `correct the record, add a dead_letter to the route, or move the middleware to the output, unless it decodes the input, and add a dlq ${DLQ_OR_DROP}`,
-  component:
-    "correct the record, add a dead_letter to the route, or set on_error: drop on the middleware to discard it (mqb copy --filter: --on-error drop)",
-};
-
 /** Every error that core itself throws or reports. */
 export const coreErrors = defineErrors("MQB_CORE", {
   NOT_READ_ONLY: config<{ what: string; reason: string | undefined }>(
@@ -67,14 +51,9 @@ export const coreErrors = defineErrors("MQB_CORE", {
   INVALID_ENDPOINT: config<{ problems: readonly ProblemSummary[] }>(
     (p) => `the endpoint cannot be opened: ${formatProblems(p.problems)}`,
   ),
-  MESSAGE_FAILED: permanent<{
-    record: string;
-    isLost: boolean;
-    side: keyof typeof WAYS_FORWARD;
-    remedy?: string | undefined;
-  }>(
-    (p) => (p.isLost ? `${p.record} failed` : `${p.record} failed and stays at the source`),
-    (p) => (p.remedy === undefined ? "" : `${p.remedy}. Otherwise `) + WAYS_FORWARD[p.side],
+  MESSAGE_FAILED: permanent<{ record: string; hint: string | undefined }>(
+    (p) => `stopped at ${p.record}`,
+    (p) => p.hint,
   ),
   LOAD_DISCARDED: permanent<{ reason: string }>(
     (p) => `the load was discarded, and its target is unchanged: ${p.reason}`,
@@ -94,39 +73,35 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `route "${p.route}" has already been started`,
     "create a new route to run it again",
   ),
-  START_TIMEOUT: connection<{ route: string; ms: number; waitingFor: string }>(
-    (p) => `route "${p.route}" did not start in time: ${p.waitingFor} was not connected within ${p.ms} ms`,
-    "raise startup_timeout_ms, or check that the system can be reached",
-  ),
+  START_TIMEOUT: {
+    ...connection<{ ms: number; waitingFor: string }>(
+      (p) => `${p.waitingFor} was not connected within ${p.ms} ms`,
+      "if it can be reached but is slow, raise startup_timeout_ms",
+    ),
+    copyHint: "if it can be reached but is slow, raise --startup-timeout",
+  },
   END_OF_INPUT: kind("end")<object>(() => "the input has no more messages"),
   STOPPED: connection<{ route: string }>((p) => `route "${p.route}" is stopping`),
-  GRACE_OVER: connection<{ route: string; ms: number }>(
-    (p) => `route "${p.route}" was aborted: it did not finish within its grace period of ${p.ms} ms`,
+  GRACE_OVER: connection<{ ms: number }>(
+    (p) => `the route was aborted: it did not finish within its grace period of ${p.ms} ms`,
   ),
-  FLUSH_FAILED: permanent<{ route: string }>(
-    (p) => `the output of route "${p.route}" could not be flushed, so the last messages may not be durable`,
-  ),
+  FLUSH_FAILED: permanent<object>(() => "the target could not be flushed, so the last messages may not be durable"),
   CANNOT_RUN: config<{ route: string; reason: string }>((p) => `route "${p.route}" cannot be run now: ${p.reason}`),
   ERROR_REPLY: retryable<{ target: string; code: string }>((p) => `${p.target} replied with the error ${p.code}`),
-  HANDLER_FAILED: retryable<{ route: string; id: string }>(
-    (p) => `the handler of route "${p.route}" failed for message ${p.id}`,
-  ),
-  DEAD_LETTER_FAILED: connection<{ route: string }>(
-    (p) => `route "${p.route}" failed to write to its dead-letter endpoint`,
-    "check the route's dead_letter",
-  ),
-  BATCH_RESULT: config<{ route: string; what: string; count: number }>(
-    (p) => `the batch handler of route "${p.route}" returned ${p.what} for ${p.count} messages`,
+  HANDLER_FAILED: retryable<object>(() => "the handler failed"),
+  DEAD_LETTER_FAILED: connection<object>(() => "a dead letter could not be written", "check the route's dead_letter"),
+  BATCH_RESULT: config<{ what: string; count: number }>(
+    (p) => `the batch handler returned ${p.what} for ${p.count} messages`,
     "return nothing, or an array with one entry per message; null publishes nothing for its message",
   ),
   RETURNED: connection<object>(() => "the message was returned to the source before it was finished"),
   NOT_DELIVERED: connection<object>(() => "the route stopped or reconnected before it had delivered the message"),
-  SKIPPED_ALL: connection<object>(() => "the output has attempted none of the messages"),
+  SKIPPED_ALL: connection<object>(() => "the target has attempted none of the messages"),
   UNREADABLE: connection<object>(() => "a received message cannot be read", "this is a bug in the connector"),
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
   TARGET_BROKEN: retryable<{ count: number }>(
     (p) => `${p.count} messages in a row have failed at their last attempt`,
-    "fix the handler or the target; until a message succeeds, the route dead-letters or nacks only one a minute",
+    "fix the cause; until a message succeeds, the route dead-letters or nacks only one a minute",
   ),
   NOT_JSON: permanent<{ id: string; reason: string }>(
     (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,
@@ -144,9 +119,9 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `the handler ${p.file} is a module, which only the mqb command loads`,
     "in a program, import the function and pass it as the handler",
   ),
-  SEVERAL_REPLIES: config<{ route: string; count: number }>(
-    (p) => `the handler of route "${p.route}" returned ${p.count} messages, but a request has one reply`,
-    "return one message whose payload is a list, or send the others to another output with switch",
+  SEVERAL_REPLIES: config<{ count: number }>(
+    (p) => `the handler returned ${p.count} messages, but a request has one reply`,
+    "return one message whose payload is a list",
   ),
   HANDLER_TIMEOUT: retryable<{ ms: number }>(
     (p) => `the handler timed out after ${p.ms} ms`,
@@ -157,11 +132,11 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.endpoint} returned ${p.got} outcomes for ${p.sent} messages`,
     "this is a bug in the connector; the messages will be resent",
   ),
-  INPUT_UNRESPONSIVE: connection<{ input: string; ms: number }>(
-    (p) => `the input "${p.input}" did not respond within ${p.ms} ms after its read was aborted`,
+  INPUT_UNRESPONSIVE: connection<{ source: string; ms: number }>(
+    (p) => `the source ${p.source} did not respond within ${p.ms} ms after its read was aborted`,
   ),
-  DRAIN_GAVE_UP: connection<{ route: string; reconnects: number }>(
-    (p) => `route "${p.route}" failed to drain after ${p.reconnects} reconnects`,
+  DRAIN_GAVE_UP: connection<{ reconnects: number }>(
+    (p) => `the source was not drained after ${p.reconnects} reconnects`,
   ),
   GUARANTEE: config<{ required: string; level: string; reason: string; remedy?: string | undefined }>(
     (p) => `required_delivery is ${p.required}, but this route is ${p.level}: ${p.reason}`,

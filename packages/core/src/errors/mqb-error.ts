@@ -1,5 +1,6 @@
 import { isNativeError } from "node:util/types";
 import { chain } from "./chain.ts";
+import { stepOf } from "./step.ts";
 
 /**
  * Determines how the route reacts to an error.
@@ -17,8 +18,12 @@ const BRAND = Symbol.for("mqb.error");
 
 export interface MqbErrorOptions {
   readonly cause?: unknown;
-  /** A remedy for the user. */
+  /** One remedy for the cause. Omit it if there is none: the route then says how to set the message aside. */
   readonly hint?: string;
+  /** Replaces `hint` in `mqb copy`, for a remedy that is a flag there and an option in a route. */
+  readonly copyHint?: string;
+  /** The words in the message that name the failing component. If that is a step, they are replaced by its name in the route. */
+  readonly subject?: string;
   /**
    * Retries are exhausted or futile, so `dlq` takes the message. The route treats a transient error with this mark like the last
    * of its `max_attempts`. An outage stays an outage.
@@ -43,6 +48,8 @@ export class MqbError extends Error {
   readonly code: string;
   readonly kind: ErrorKind;
   declare readonly hint?: string;
+  declare readonly copyHint?: string;
+  declare readonly subject?: string;
   declare readonly exhausted?: boolean;
   declare readonly attempts?: number;
   declare readonly outage?: "unreachable" | "overloaded";
@@ -129,15 +136,25 @@ export function requestedDelay(error: unknown): number {
   return Math.max(0, ...[...chain(error)].filter(isMqbError).map(({ retryAfterMs = 0 }) => retryAfterMs));
 }
 
-/** Joins the messages of the cause chain, omitting duplicates. */
+/** Joins the messages of the cause chain, omitting duplicates. It names the step in which a message has failed. */
 export function describeError(error: unknown): string {
   const parts: string[] = [];
   for (const link of chain(error)) {
     const text = textOf(link);
     // Ignore the syscall and path suffix of Node errors: the wrapping error already names the path.
-    if (!parts.some((part) => part.includes(text.replace(/, \w+ '.*'$/, "")))) parts.push(text);
+    const isRepeated = (candidate: string) => parts.some((part) => part.includes(candidate.replace(/, \w+ '.*'$/, "")));
+    const named = withStep(link, text);
+    if (!isRepeated(text) && !isRepeated(named)) parts.push(named);
   }
   return parts.length > 0 ? parts.join(": ") : inspect(error);
+}
+
+function withStep(link: object | string, text: string): string {
+  const step = typeof link === "object" ? stepOf(link) : undefined;
+  if (step === undefined) return text;
+
+  const subject = isMqbError(link) ? link.subject : undefined;
+  return subject && text.includes(subject) ? text.replace(subject, () => step) : `${step} failed: ${text}`;
 }
 
 function textOf(link: object | string): string {

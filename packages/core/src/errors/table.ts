@@ -4,8 +4,10 @@ import { type ErrorKind, MqbError, type MqbErrorOptions } from "./mqb-error.ts";
 export interface ErrorRow<P> {
   readonly kind: ErrorKind;
   readonly message: (params: P) => string;
-  /** A remedy for the user. */
+  /** See `MqbErrorOptions.hint`. */
   readonly hint?: string | ((params: P) => string | undefined);
+  /** See `MqbErrorOptions.copyHint`. */
+  readonly copyHint?: string;
 }
 
 /** Error factories: `errors.NOT_FOUND({ path }, { cause })` creates an error with the code `PREFIX_NOT_FOUND`. */
@@ -33,7 +35,11 @@ export function defineErrors<const T extends Readonly<Record<string, ErrorRow<ne
     const code = `${prefix}_${key}`;
     const create = (params: unknown, options: MqbErrorOptions = {}): MqbError => {
       const hint = options.hint ?? (typeof row.hint === "function" ? row.hint(params) : row.hint);
-      return new MqbError(code, row.kind, row.message(params), hint === undefined ? options : { ...options, hint });
+      const details = { ...options };
+      if (hint !== undefined) details.hint = hint;
+      // The caller's own hint replaces both of the row's.
+      if (row.copyHint !== undefined && options.hint === undefined) details.copyHint ??= row.copyHint;
+      return new MqbError(code, row.kind, row.message(params), details);
     };
     table[key] = Object.assign(create, { code, kind: row.kind });
   }

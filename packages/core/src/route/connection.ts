@@ -35,7 +35,7 @@ import { type ConnectionEnd, isFailure } from "./state/phase.ts";
 import { Accounting } from "./status/accounting.ts";
 import type { ConnectionReport } from "./status/report.ts";
 
-const ENDPOINT_OF_STEP = { input: "the input", handler: "the dead-letter endpoint", output: "the output" };
+const ENDPOINT_OF_STEP = { input: "the source", handler: "the dead-letter endpoint", output: "the target" };
 
 /** Settings shared by all connections of a route. */
 export interface ConnectionSettings extends RouteContext {
@@ -276,7 +276,7 @@ export class Connection {
     const fullMs = Math.max(timeoutMs, plan.options.startupTimeoutMs);
 
     const expire = (): void => {
-      const params = { route: plan.name, ms: Math.round(fullMs), waitingFor: ENDPOINT_OF_STEP[this.opening] };
+      const params = { ms: Math.round(fullMs), waitingFor: ENDPOINT_OF_STEP[this.opening] };
       this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
     };
     let cancel = idleTimer(clock, Math.max(1, timeoutMs), expire);
@@ -341,7 +341,7 @@ export class Connection {
       await closeEndpoint(publisher, "dead-letter endpoint", scope);
       return outcomes;
     } catch (cause) {
-      return failures.map(() => failed(coreErrors.DEAD_LETTER_FAILED({ route: scope.route }, { cause })));
+      return failures.map(() => failed(coreErrors.DEAD_LETTER_FAILED({}, { cause })));
     }
   };
 
@@ -388,7 +388,7 @@ export class Connection {
 
   /** Flushes the sinks and runs the final checks of fields. Returns `end`, or the failure that replaces it. */
   private async flush(end: ConnectionEnd): Promise<ConnectionEnd> {
-    const { plan, fieldChecks } = this.settings;
+    const { fieldChecks } = this.settings;
     try {
       const flushes = [this.publisher, this.deadLetterPublisher].map(async (sink) => await sink?.flush?.());
       await orAborted(Promise.all(flushes), this.aborting.signal);
@@ -397,7 +397,7 @@ export class Connection {
       const error = Array.from(fieldChecks?.checks ?? [], (check) => check()).find(Boolean);
       return error ? { reason: "failed", error } : end;
     } catch (cause) {
-      return { reason: "failed", error: coreErrors.FLUSH_FAILED({ route: plan.name }, { cause }) };
+      return { reason: "failed", error: coreErrors.FLUSH_FAILED({}, { cause }) };
     }
   }
 
@@ -418,10 +418,8 @@ export class Connection {
     const redelivers = this.policy.afterNack !== "lost";
 
     const count = accounting.get("inFlight");
-    if (count > 0 && !redelivers) {
-      const reason = `the input "${plan.input.type}" cannot redeliver`;
-      log.error(`route ${plan.name}: ${count} messages were read and not delivered; ${reason}`);
-    }
+    if (count > 0 && !redelivers)
+      log.error(`${count} messages were read and not delivered; the source ${plan.input.label} cannot redeliver them`);
     accounting.close(redelivers);
   }
 

@@ -9,11 +9,12 @@ import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
-import { codeOf, describeError, findMqbError, outageOf } from "../errors/mqb-error.ts";
+import { codeOf, describeError, outageOf } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Message } from "../message/message.ts";
 import { Wakeup } from "../util/async.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
+import { Advice, type RouteSyntax } from "./failure/advice.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
 import { connectionEndOf } from "./failure/interpret.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
@@ -55,6 +56,8 @@ export interface RouteRunOptions {
   readonly runOnce?: boolean;
   /** The session of the input. Pass that of an ended route with the same input to continue at its position. */
   readonly inputSession?: Session | undefined;
+  /** For a host that expands routes itself: how the user has written this one. Its errors then use that syntax. */
+  readonly syntax?: RouteSyntax;
 }
 
 export interface StopOptions {
@@ -115,6 +118,7 @@ export class RouteRun {
   private readonly bridge: BridgeScope;
   private readonly unreachable: "fail" | "keep";
   private readonly accounting: Accounting;
+  private readonly advice: Advice;
   private readonly drops: Drops;
   private readonly retryLog: RetryLog;
   private readonly stopping = new AbortController();
@@ -148,9 +152,10 @@ export class RouteRun {
     this.bridge = bridge;
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.policy = plan.delivery;
-    this.drops = new Drops(bridge.log);
+    this.advice = new Advice(plan, bridge.syntax ?? { form: "library" });
+    this.drops = new Drops(bridge.log, this.advice);
     this.retryLog = new RetryLog(plan.name, bridge);
-    this.accounting = new Accounting(undefined, { drops: this.drops, policy: plan.delivery });
+    this.accounting = new Accounting(undefined, { drops: this.drops, advice: this.advice, policy: plan.delivery });
     this.backoff = createBackoff(plan.options.reconnectIntervalMs);
     this.settings = this.createSettings(run);
     this.backlog = new BacklogPoller(this.settings, (backlog) => this.settings.lag.measured(backlog));
@@ -300,6 +305,7 @@ export class RouteRun {
       clock,
       log,
       retryLog,
+      advice: this.advice,
       stopping,
       policy: () => this.policy,
       onUnhealthy: (step, error) => health.failures.record(error, { step }),
@@ -427,11 +433,20 @@ export class RouteRun {
   }
 
   private logFailure(error: unknown): void {
-    const hint = findMqbError(error, (link) => link.hint !== undefined)?.hint;
-    this.bridge.log.error(
-      `route ${this.name} failed: ${describeError(error)}`,
-      hint === undefined ? { error } : { hint, error },
-    );
+    const { consequence, hint } = this.adviceFor(error);
+    const isAtMessage = codeOf(error) === coreErrors.MESSAGE_FAILED.code;
+
+    let text = isAtMessage ? describeError(error) : `failed: ${describeError(error)}`;
+    if (consequence) text = `${text.replace(/\.$/, "")}.\n${consequence}`;
+    this.bridge.log.error(text, hint === undefined ? { error } : { hint, error });
+  }
+
+  private adviceFor(error: unknown): Pick<RouteResult, "consequence" | "hint"> {
+    const isAtMessage = codeOf(error) === coreErrors.MESSAGE_FAILED.code;
+    const hasUnfinished = isAtMessage || this.accounting.get("nacked") > 0;
+    const consequence = hasUnfinished ? this.advice.consequence(error) : undefined;
+    const hint = this.advice.hintOf(error);
+    return { ...(consequence && { consequence }), ...(hint && { hint }) };
   }
 
   /** Runs one connection: opens both endpoints, moves messages and closes both. Never rejects. */
@@ -516,7 +531,7 @@ export class RouteRun {
     // Reconnect only a drain that has already worked, and only a few times.
     if (this.delivered() === 0 && this.accounting.get("deadLettered") === 0) return error;
     if (this.reconnects < MAX_DRAIN_RECONNECTS) return undefined;
-    return coreErrors.DRAIN_GAVE_UP({ route: this.name, reconnects: this.reconnects }, { cause: error });
+    return coreErrors.DRAIN_GAVE_UP({ reconnects: this.reconnects }, { cause: error });
   }
 
   /** Records the result and settles a pending `start`. */
@@ -532,7 +547,15 @@ export class RouteRun {
 
     const { accounting, drops } = this.status();
     const abandoned = this.abandoned > 0 && { abandoned: this.abandoned };
-    this.resolveDone({ outcome, ...(error === undefined ? {} : { error }), ...abandoned, accounting, drops });
+    const advice = outcome === "failed" ? this.adviceFor(error) : this.drops.hint && { hint: this.drops.hint };
+    this.resolveDone({
+      outcome,
+      ...(error === undefined ? {} : { error }),
+      ...advice,
+      ...abandoned,
+      accounting,
+      drops,
+    });
 
     if (outcome === "failed") reportStart({ error });
     else reportStart(outcome === "completed" ? "running" : { error: coreErrors.STOPPED({ route: this.name }) });
@@ -556,7 +579,7 @@ export class RouteRun {
 
   /** Abandons the batches in flight when the grace period expires. */
   private abort(graceMs: number): void {
-    const error = coreErrors.GRACE_OVER({ route: this.name, ms: graceMs });
+    const error = coreErrors.GRACE_OVER({ ms: graceMs });
     this.abandoned ||= this.connection?.unsettled ?? 0;
     this.connection?.abort(error);
     this.bridge.log.warn(error.message);

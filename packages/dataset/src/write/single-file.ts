@@ -50,8 +50,9 @@ export class SingleFile implements FileSet {
     const { bucket, prefix, target } = this.output;
     // A role that may only write cannot check, and the write itself reports any other failure.
     if (this.replaces || !(await bucket.stat(prefix, signal).catch(() => undefined))) return;
-    const hint = "replace it with mqb copy --overwrite (single_object: replace), or choose another name";
-    throw errors.INVALID_CONFIG({ target, reason: "the object exists" }, { hint });
+    const hint = "to replace it, set `single_object: replace` on the target";
+    const copyHint = "to replace it, pass --overwrite";
+    throw errors.INVALID_CONFIG({ target, reason: "the object exists" }, { hint, copyHint });
   }
 
   private async commit(openFormat: OpenFormat, signal: AbortSignal): Promise<void> {

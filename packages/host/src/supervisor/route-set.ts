@@ -148,7 +148,7 @@ export class RouteSet {
         for (const { route, error } of starts) {
           const reason = error === undefined ? this.bridge.get(route).status().error : describeError(error);
           const hint = hintOf(error);
-          this.get(route).failure = `${reason ?? "not connected"}${hint === undefined ? "" : `; ${hint}`}`;
+          this.get(route).failure = `${reason ?? "not connected"}${hint === undefined ? "" : `\n  hint: ${hint}`}`;
         }
         throw hostErrors.NONE_STARTED({ count: routes.length, reasons: this.failures() });
       }
@@ -306,7 +306,7 @@ export class RouteSet {
     startReported: Promise<void>,
     inherited?: Session,
   ): SupervisedRoute {
-    const { name, config, plan } = configured;
+    const { name, config, plan, expansion } = configured;
     const errors = errorsOf(configured);
     let entry: SupervisedRoute;
     if (!plan || errors.length > 0) {
@@ -323,6 +323,7 @@ export class RouteSet {
         runOnce: this.options.drain === true,
         inputSession,
         endpoints: configured.endpoints,
+        syntax: expansion ? { form: "short", writtenPath: (path) => expansion.writtenPath(path) } : { form: "long" },
       });
       const ended = Promise.all([route.done, startReported]).then(([result]) => this.reportEnd(entry, result));
       const capture = configured.captureLast ? { capture: new Capture(route, configured.captureLast) } : {};

@@ -41,8 +41,10 @@ export class Destination {
   resolve(batch: MessageBatch, index: number): string {
     if (this.constant !== undefined) return this.constant;
     const name = this.template.resolve(batch, index);
-    const problem = name === undefined ? this.template.explainMissing(batch, index) : this.validate(name);
-    if (name !== undefined && !problem) return name;
+    if (name === undefined) throw this.template.missingValue(batch, index, this.target, "its destination");
+
+    const problem = this.validate(name);
+    if (!problem) return name;
     throw errors.REJECTED({ target: this.target, reason: `cannot resolve the destination "${this.text}": ${problem}` });
   }
 }

@@ -119,7 +119,7 @@ export class MessageOption {
     const text = template.resolve(batch, index);
     if (text === undefined) {
       if (template.hasNull(batch, index)) return undefined;
-      throw errors.REJECTED({ target, reason: `cannot set ${this.name}: ${template.explainMissing(batch, index)}` });
+      throw template.missingValue(batch, index, target, this.name);
     }
     if (!format) return text;
     const value = text === "" ? undefined : format.parse(text);

@@ -10,6 +10,7 @@ import {
   type OpenContext,
   SOURCE_PART,
 } from "@mqb/core/plugin";
+import { markStep } from "@mqb/core/unstable";
 import { isPromise } from "../async.ts";
 import { CHANGE_METADATA, locateChange } from "../change-event.ts";
 import { withPositions } from "./positions.ts";
@@ -52,8 +53,11 @@ export class StageRunner {
     this.stage.watch?.inspect(batch);
     const result = this.call(max, signal, (call) => this.stage.process(batch, call));
     const { context } = this;
-    const finish = (value: Awaited<typeof result>): StageResult =>
-      withEventLocations(withPositions(toStageResult(batch, value, context), batch, context.path), batch, context);
+    const finish = (value: Awaited<typeof result>): StageResult => {
+      const staged = toStageResult(batch, value, context);
+      if (context.stepName) for (const { error } of staged.rejected ?? []) markStep(error, context.stepName);
+      return withEventLocations(withPositions(staged, batch, context.path), batch, context);
+    };
     return isPromise(result) ? result.then(finish) : finish(result);
   }
 

@@ -1,9 +1,12 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, type Clock, freshId, type MessageBatch, SENDER_PREFIX } from "@mqb/core/plugin";
+import { asBuffer, type Clock, freshId, type MessageBatch, MqbError, SENDER_PREFIX } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, dottedPath, FieldKind, tryParse } from "@mqb/json";
+import { errors } from "../errors.ts";
 import { templateErrors } from "./errors.ts";
 import { type Encoder, encodersOf, syntaxOf, type TemplateSyntax } from "./escaping.ts";
 import { applyFilter, parseTemplate, type Segment, type Token } from "./token.ts";
+
+const ABSENT = "the message has none";
 
 export interface TemplateOptions {
   /**
@@ -126,23 +129,39 @@ export class Template {
     return this.fieldOf.some((field) => field >= 0 && this.fields!.text(field) === null);
   }
 
-  /** Explains why `resolve` returned undefined: names the first missing value, and metadata keys that resemble it. */
-  explainMissing(batch: MessageBatch, index: number): string {
+  /**
+   * Returns the `REJECTED` error for a message for which `resolve` returned undefined. It names the first unusable value.
+   * @param target The endpoint that needs the value.
+   * @param purpose What the template builds, such as `its URL`.
+   */
+  missingValue(batch: MessageBatch, index: number, target: string, purpose: string): MqbError {
+    const fail = (text: string, hint?: string): MqbError =>
+      new MqbError(errors.REJECTED.code, "permanent", `${target} ${text}`, { subject: target, ...(hint && { hint }) });
+
     this.fields?.select(batch, index);
     for (const [i, segment] of this.segments.entries()) {
       if (typeof segment === "string") continue;
       const { source } = segment;
       if (source.from !== "payload" && source.from !== "metadata") continue;
       if (this.value(segment, i, batch, index) != null) continue;
-      const name = source.from === "payload" ? source.path.join(".") : source.key;
-      const problem =
-        source.from === "payload"
-          ? `the payload field "${name}" is missing or null`
-          : `the metadata key "${name}" is missing`;
+
+      const [kind, name] = source.from === "payload" ? ["field", source.path.join(".")] : ["metadata key", source.key];
+      const problem = this.problemOf(segment, i, batch, index);
       const similar = similarKeys(name, batch.metadata(index).keys()).map((key) => `\${metadata:${key}}`);
-      return similar.length === 0 ? problem : `${problem}; did you mean ${similar.join(" or ")}?`;
+      const isMisnamed = problem === ABSENT && similar.length > 0;
+      const hint = isMisnamed ? `did you mean ${similar.join(" or ")}?` : undefined;
+      return fail(`needs the ${kind} "${name}" for ${purpose}, but ${problem}`, hint);
     }
-    return "a value is not valid UTF-8";
+    return fail(`needs text for ${purpose}, but the message has a value that is not valid UTF-8`);
+  }
+
+  private problemOf(token: Token, segment: number, batch: MessageBatch, index: number): string {
+    if (this.isBinary(token, segment, batch, index)) return "it is not valid UTF-8";
+
+    const text = this.fromMessage(token, segment, batch, index);
+    if (text === undefined) return ABSENT;
+    if (text === null) return "it is null";
+    return text === "" ? "it is empty" : "its value is not allowed there";
   }
 
   private isBinary({ source, filter }: Token, segment: number, batch: MessageBatch, index: number): boolean {

@@ -36,7 +36,8 @@ export async function rejectRepeatedCopy(target: Target, tables: readonly TableN
   throw invalidConfig(
     `${database.target} already has rows in ${names}; a copy would store those without a key twice, and keep those that the source has deleted`,
     {
-      hint: "replace the rows of each table with --overwrite (load_mode: replace), or set on_conflict=update on the target to update them by primary key",
+      hint: "to replace the rows of each table, set `load_mode: replace` on the target",
+      copyHint: "to replace the rows of each table, pass --overwrite",
     },
   );
 }

@@ -101,7 +101,7 @@ export class TokenValues {
         source.from === "metadata" ? batch.metadata(index).has(source.key) : this.fields.hasText(this.fieldIndexes[i]!);
       if (isSet) continue;
       const message = `the message has no value for the key ${tokens[i]}, so a replay would insert it again`;
-      throw rejected(message, { hint: "correct the message, or add a dlq" });
+      throw rejected(message);
     }
     for (let i = 0; i < sources.length; i++) {
       const source = sources[i]!;

@@ -185,7 +185,8 @@ class ArrayFile {
     throw fileErrors.CANNOT_APPEND(
       { path: this.name, reason: "it does not end with the closing bracket of a JSON array" },
       {
-        hint: "write to another file, or replace it with mqb copy --overwrite; a compressed array must be one that mqb wrote",
+        hint: "write to another file; a compressed array must be one that mqb wrote",
+        copyHint: "to replace the file, pass --overwrite",
       },
     );
   }

@@ -51,8 +51,7 @@ export function compileBodies(config: HttpConfig, target: string, clock: Clock):
     contentType: text === "" ? undefined : MEDIA_TYPES[isForm ? "form" : (format ?? textType)],
     render(batch, index) {
       const rendered = template?.resolve(batch, index, "");
-      if (template && rendered === undefined)
-        throw rejected(`its body cannot be built: ${template.explainMissing(batch, index)}`);
+      if (template && rendered === undefined) throw template.missingValue(batch, index, target, "its body");
       const body = rendered === undefined ? batch.payload(index) : Buffer.from(rendered);
       if (isForm || (format == null && !isJson)) return body;
       const json = tryParse(body);

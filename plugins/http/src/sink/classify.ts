@@ -8,10 +8,9 @@ const MAX_SUMMARY_BYTES = 2048;
 /** The server may accept the same request later. */
 const TRANSIENT: ReadonlySet<number> = new Set([408, 425, 429]);
 const UNAUTHORIZED: ReadonlySet<number> = new Set([401, 402, 407]);
-const FORBIDDEN_HINT = "check basic_auth, oauth2 and custom_headers, and the message's http_path and http_method";
+const FORBIDDEN_HINT = "check that the credentials permit this path and method";
 const CLICKHOUSE_HINT = "the server is ClickHouse: to write to a table, use clickhouse://HOST:PORT?table=NAME";
-const NOT_FORWARDED_HINT =
-  "check the output's url and method, and the message's http_path and http_method; set pass_through_status to return the status to the caller";
+const NOT_FORWARDED_HINT = "to return this status to the caller, set pass_through_status";
 
 /** For statuses that reject a part of the request other than its body: the metadata that can override that part. */
 const OVERRIDES: ReadonlyMap<number, readonly (keyof Overrides)[]> = new Map([
@@ -69,7 +68,7 @@ export function classifyStatus(
     if (overrides.path || overrides.method || isCallerWaiting)
       return errors.REQUEST_FAILED(failure, { exhausted: true, outage: "overloaded", hint: FORBIDDEN_HINT });
     const error = status === 402 ? errors.PERMISSION_DENIED : errors.AUTH_FAILED;
-    return error(failure, { exhausted: true, hint: "check basic_auth, oauth2 and custom_headers" });
+    return error(failure, { exhausted: true, hint: "check the credentials" });
   }
   // ClickHouse treats every query parameter as a setting.
   if (text.includes("DB::Exception") && /\btable\b.*UNKNOWN_SETTING/.test(text) && !overrides.path && !isCallerWaiting)
@@ -82,7 +81,7 @@ export function classifyStatus(
     const error = status === 404 || status === 410 ? errors.REQUEST_FAILED : errors.UNAVAILABLE;
     return error(failure, {
       exhausted: true,
-      hint: "check the url and method of the output; `mqb list` shows the schemes of databases and search indexes",
+      hint: "check the URL and the method",
       ...hint,
     });
   }

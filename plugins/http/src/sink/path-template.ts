@@ -1,5 +1,5 @@
 import { invalidUrl, type Target } from "@mqb/net/http-client";
-import { type Clock, errors, hasTokens, type MessageBatch, Template } from "@mqb/sdk";
+import { type Clock, hasTokens, type MessageBatch, Template } from "@mqb/sdk";
 import { encodePath } from "./target.ts";
 
 /** Returns the encoded path and query for a message. */
@@ -24,9 +24,6 @@ export function compilePath(url: string, { display }: Pick<Target, "display">, c
   return (batch, index) => {
     const resolved = template.resolve(batch, index);
     if (resolved !== undefined) return encodePath(resolved);
-    throw errors.REJECTED({
-      target: display,
-      reason: "a value of the URL's template is missing, null, empty or only dots",
-    });
+    throw template.missingValue(batch, index, display, "its URL");
   };
 }

@@ -1,4 +1,4 @@
-import { errors, isTemplate, type MessageBatch, type OpenContext, sessionKey, Template } from "@mqb/sdk";
+import { isTemplate, type MessageBatch, type OpenContext, sessionKey, Template } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { compileBatchFields, dottedPath } from "@mqb/sdk/unstable";
 import { RECORD } from "../wire/names.ts";
@@ -23,13 +23,7 @@ function templateKeys(text: string, { clock }: OpenContext): KeyReader {
     const key = template.resolve(batch, index);
     // A truncate concerns all rows, so it has no values for a key.
     if (key !== undefined || batch.metadata(index).get(CHANGE_METADATA.operation) === "truncate") return key;
-    throw errors.REJECTED(
-      {
-        target: "the Kafka output",
-        reason: `cannot resolve the key "${text}": ${template.explainMissing(batch, index)}`,
-      },
-      { hint: "correct the key, or set partition_key to a plain name to write such messages too" },
-    );
+    throw template.missingValue(batch, index, "the kafka target", "its key");
   };
 }
 

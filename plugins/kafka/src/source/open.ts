@@ -17,7 +17,10 @@ const SUBSCRIBER_GROUP = sessionKey<string>("kafka subscriber group");
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
   if (config.until != null && !context.drain) {
     const reason = "an input with `until` cannot follow its topic";
-    throw errors.INVALID_CONFIG({ target: "kafka", reason }, { hint: "omit --follow, or set exit_on_empty" });
+    throw errors.INVALID_CONFIG(
+      { target: "kafka", reason },
+      { hint: "set exit_on_empty: true", copyHint: "omit --follow" },
+    );
   }
   const { options } = consumerOptions(config.consumer_options);
   const hasGroup = config.group_id != null;

@@ -26,7 +26,7 @@ type Context = ConnectorContext<NatsConfig, NatsClient>;
 const LOCATION_KEY = sessionKey<Location>("nats location");
 /** With `endsAtBacklog`: the stream's last sequence at the start. */
 const END_KEY = sessionKey<number | undefined>("nats backlog end");
-const DRAIN_HINT = "omit --follow and --wait, or set exit_on_empty: true and drain_end: backlog";
+const DRAIN_HINT = { hint: "set exit_on_empty: true and drain_end: backlog", copyHint: "omit --follow and --wait" };
 const IS_CORE_KEY = sessionKey<true>("nats subject without a stream");
 
 const streamSource = pollSource<NatsConfig, NatsClient, { readonly message: Message }>({
@@ -141,10 +141,7 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
   const streams = await Streams.of(context);
   const isPassive = context.readOnly || config.peek;
   if (config.until != null && !context.drain?.endsAtBacklog)
-    throw errors.INVALID_CONFIG(
-      { target, reason: "until requires a drain that ends at the backlog" },
-      { hint: DRAIN_HINT },
-    );
+    throw errors.INVALID_CONFIG({ target, reason: "until requires a drain that ends at the backlog" }, DRAIN_HINT);
   if (!isPassive && !context.drain?.endsAtBacklog && config.allow_work_queue !== false)
     return openConsumer(context, streams, undefined);
   const isFirstOpen = !session.has(END_KEY);
@@ -155,8 +152,8 @@ async function openStream(context: Context, name: string): Promise<Poller<{ read
   const retention: string = stream.config.retention;
   if (!isPassive && config.allow_work_queue === false && retention === "workqueue") {
     const reason = `the stream ${name} is a work queue, so it would also delete the messages that the filter omits`;
-    const hint = "add --peek to delete nothing, select the messages by their subject, or set allow_work_queue=true";
-    throw errors.INVALID_CONFIG({ target, reason }, { hint });
+    const hint = "select the messages by their subject instead, or set allow_work_queue=true to delete the others";
+    throw errors.INVALID_CONFIG({ target, reason }, { hint, copyHint: "add --peek to delete nothing" });
   }
   const last = isFirstOpen && context.drain?.endsAtBacklog ? await lastSequence(context, stream) : undefined;
   const end = session.ensure(END_KEY, () => last);

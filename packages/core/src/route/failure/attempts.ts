@@ -4,6 +4,7 @@ import type { FailingMessage, FailureCircumstances, Retries, RouteStep, Verdict 
 import type { Logger } from "../../contract/log.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { codeOf, describeError, findMqbError, outageOf, rootCause } from "../../errors/mqb-error.ts";
+import type { Advice } from "./advice.ts";
 import {
   BROKEN_TARGET,
   decide,
@@ -55,6 +56,7 @@ export interface AttemptsSettings {
   readonly clock: Clock;
   readonly log: Logger;
   readonly retryLog: RetryLog;
+  readonly advice: Advice;
   /** Returns the policy of the current connection. */
   readonly policy: () => DeliveryPolicy;
   /** Aborts when the route is told to stop. */
@@ -215,7 +217,7 @@ export class Attempts implements Retries {
   }
 
   private reportRetry({ record, step, failures, error }: Tracked): void {
-    const { retryLog, policy } = this.settings;
+    const { advice, retryLog, policy } = this.settings;
     this.retries += 1;
 
     retryLog.retrying(() => {
@@ -225,11 +227,12 @@ export class Attempts implements Retries {
       const times = failures === 1 ? "" : ` ${failures} times`;
       const text = `${record} failed${times} in the ${step}: ${describeError(error)}${others}`;
 
-      const needsDeadLetter = !policy().hasDeadLetter && !outageOf(error);
+      // A drain gives the remedy with its error, if the retries do not help.
+      const needsDeadLetter = !policy().hasDeadLetter && !policy().givesUp && !outageOf(error);
       return {
         text,
         error,
-        hint: needsDeadLetter ? "to set such messages aside, add dead_letter to the route" : undefined,
+        hint: needsDeadLetter ? advice.remedy(error, { class: "transient", step }) : undefined,
       };
     }, MIN_WARNING_INTERVAL_MS);
   }

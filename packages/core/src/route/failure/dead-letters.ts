@@ -9,6 +9,7 @@ import { codeOf, describeError, findMqbError, isError, isMqbError } from "../../
 import { batchOf } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
+import { nameMessages } from "./advice.ts";
 import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
 
 const WARNING_INTERVAL_MS = 10_000;
@@ -73,7 +74,8 @@ export class DeadLetterWriter implements DeadLetters {
       const fresh = failures.filter(({ message }) => !this.has(message));
       const outcomes = fresh.length > 0 ? await this.send(step, fresh, signal) : undefined;
       const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
-      this.report(step, fresh);
+      const saved = fresh.filter((failure) => results.get(failure)?.type === "dead_lettered");
+      this.report(step, saved);
       return failures.map(
         (failure) => results.get(failure) ?? { type: "dead_lettered" as const, error: failure.error },
       );
@@ -126,7 +128,7 @@ export class DeadLetterWriter implements DeadLetters {
     if (outcome?.type === "failed" || (isDiscarded && !allowsDiscarding)) {
       const cause = ("error" in outcome && outcome.error) || new Error("it discarded the letter");
       if (notWritten) return failed(notWritten(error, cause));
-      return failed(coreErrors.DEAD_LETTER_FAILED({ route: this.context.route }, { cause }));
+      return failed(coreErrors.DEAD_LETTER_FAILED({}, { cause }));
     }
 
     this.recent.add(redeliveryKey(message));
@@ -150,14 +152,14 @@ export class DeadLetterWriter implements DeadLetters {
     unreported.first = undefined;
     unreported.nextWarningAt = clock.monotonic() + WARNING_INTERVAL_MS;
 
-    const fields: Record<string, string> = { step };
+    const fields: Record<string, string> = {};
     const stack = step === "handler" ? applicationStack(first.error) : undefined;
     const code = codeOf(first.error);
     if (code) fields["code"] = code;
-    if (first.location) fields["record"] = this.redact(first.location);
     if (stack) fields["stack"] = this.redact(stack);
-    const cause = this.redact(describeError(first.error));
-    log.warn(`${count} message(s) go to the dead letters; the first one failed with: ${cause}`, fields);
+
+    const subject = nameMessages(first.location ?? "a message", count);
+    log.warn(this.redact(`sent ${subject} to the dead letters: ${describeError(first.error)}`), fields);
   }
 }
 

@@ -13,8 +13,7 @@ import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
 import type { FailureCircumstances, FailurePolicy, RouteStep, Verdict } from "../../contract/failures.ts";
 import { classify, type FailureClass } from "../../errors/classify.ts";
-import { coreErrors } from "../../errors/errors.ts";
-import { codeOf, findMqbError, isExhausted, kindOf, type MqbError, requestedDelay } from "../../errors/mqb-error.ts";
+import { codeOf, findMqbError, isExhausted, kindOf, requestedDelay } from "../../errors/mqb-error.ts";
 
 /** Ten attempts take about ten seconds. */
 const BACKOFF = { initialMs: 20, maxMs: 10_000 };
@@ -192,22 +191,4 @@ function hasLastedTooLong({ maxAttempts }: FailurePolicy, failure: Failure, { ou
 
 function backoffMs({ retryAfterMs = 0 }: Failure, failures: number): number {
   return Math.max(Math.min(retryAfterMs, MAX_REQUESTED_DELAY_MS), backoffDelay(BACKOFF, failures - 1));
-}
-
-/**
- * Returns the error of a route that fails at a message. Its hint starts with that of the cause.
- * @param record The message's location in its source, or its id.
- */
-export function stopError(record: string, cause: unknown, failure: Failure, policy: FailurePolicy): MqbError {
-  const remedy = findMqbError(cause, ({ hint }) => hint !== undefined)?.hint;
-  const isLost = policy.afterNack === "lost";
-  return coreErrors.MESSAGE_FAILED({ record, isLost, side: sideOf(failure, policy), remedy }, { cause });
-}
-
-function sideOf({ class: failureClass, step, onError }: Failure, { hasDeadLetter }: FailurePolicy) {
-  if (failureClass === "outage") return "outage";
-  if (step === "handler" && !hasDeadLetter) return "handler";
-  if (failureClass === "transient") return hasDeadLetter ? "letters" : "attempts";
-  if (onError) return "component";
-  return step === "input" ? "input" : "output";
 }

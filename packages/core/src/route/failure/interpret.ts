@@ -5,7 +5,8 @@ import type { FailurePolicy, RouteStep, Verdict } from "../../contract/failures.
 import { classify } from "../../errors/classify.ts";
 import { asError, isNotAttempted, kindOf, rootCause } from "../../errors/mqb-error.ts";
 import type { ConnectionEnd, Ending } from "../state/phase.ts";
-import { decide, failureOf, stopError } from "./decide.ts";
+import { type Advice, stopError } from "./advice.ts";
+import { decide, failureOf } from "./decide.ts";
 
 export type Success = Exclude<Outcome, { type: "failed" }>;
 
@@ -59,10 +60,10 @@ export function connectionEndOf(thrown: unknown): ConnectionEnd {
 }
 
 /** Returns the error with which a message ends its connection or route. It names the record if that may be the cause. */
-export function endingError(policy: FailurePolicy, step: RouteStep, record: string, error: unknown): unknown {
+export function endingError(advice: Advice | undefined, step: RouteStep, record: string, error: unknown): unknown {
   const failure = failureOf(error, step);
   const mayBeRecord = failure.class === "invalid" || failure.class === "transient";
-  return mayBeRecord ? stopError(record, error, failure, policy) : error;
+  return mayBeRecord ? stopError(record, error, failure, advice) : error;
 }
 
 /** Decides about a message whose dead letter could not be written. */

@@ -98,7 +98,7 @@ export class RouteRequests implements Requests {
     if (window.count > LOG_LIMIT.entries) return;
 
     const answer = errorReplyFor(error);
-    let text = `route ${this.plan.name}: request ${id} is answered with ${answer.code}: ${redact(describeError(error))}`;
+    let text = `request ${id} was answered with ${answer.code}: ${redact(describeError(error))}`;
     if (window.count === LOG_LIMIT.entries) text += " (for a few seconds, further occurrences are not logged)";
 
     const isExpected = !answer.retryable && isForRequester(error);

@@ -310,7 +310,7 @@ export class BatchRun {
       onError: (index, thrown, groupSize) => {
         wakeup.wakeSoon();
         if (!isHandling(index)) return true;
-        return tasks.recordHandlerError(tasks.at(index), handlerFailure(thrown, batch, index, plan.name), groupSize);
+        return tasks.recordHandlerError(tasks.at(index), handlerFailure(thrown), groupSize);
       },
     };
 

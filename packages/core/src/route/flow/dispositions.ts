@@ -2,6 +2,7 @@ import { ACCEPTED, ACK, type Disposition, FILTERED, NACK, nack, reject, reply } 
 import type { Verdict } from "../../contract/failures.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Success } from "../failure/interpret.ts";
+import { recordOf } from "../state/finished-work.ts";
 import type { Ending } from "../state/phase.ts";
 import type { CommitResult } from "../state/progress.ts";
 import { type Accounting, type Settlement, SETTLEMENT_OF } from "../status/accounting.ts";
@@ -55,7 +56,9 @@ export function settleOutcomes(
       if (route === "continue" && error !== undefined) toLog ??= { index, error };
     } else {
       counts.dropped += 1;
-      const options = { location: batch.locate?.(index), tolerated: isTolerated, isLost: message === "drop" };
+      const isLost = message === "drop";
+      const failure = { class: isLost ? "transient" : "invalid" } as const;
+      const options = { location: batch.locate?.(index), tolerated: isTolerated, isLost, failure };
       accounting.drops?.add(batch.id(index), error, 1, options);
     }
     return message === "reject" ? reject(error) : nack(error);
@@ -64,7 +67,7 @@ export function settleOutcomes(
   function settle(index: number, outcome: FinalOutcome): Disposition {
     if (outcome.type === "failed") return settleFailure(index, outcome);
     if (outcome.type === "filtered" && outcome.error !== undefined)
-      return accounting.reject(1, batch.id(index), outcome.error, { onError: "drop" });
+      return accounting.reject(1, batch.id(index), outcome.error, { onError: "drop", location: batch.locate?.(index) });
 
     const settlement = SETTLEMENT_OF[outcome.type];
     if (!settlement) throw new TypeError(`an outcome of an unknown type: ${String(outcome.type)}`);
@@ -91,7 +94,7 @@ export function settleOutcomes(
     dispositions[index] = disposition;
   }
 
-  if (toLog) accounting.drops?.logNack(counts.nacked, batch.id(toLog.index), toLog.error);
+  if (toLog) accounting.drops?.logNack(counts.nacked, recordOf(batch, toLog.index), toLog.error);
   const { delivered: accepted, ...others } = counts;
   for (const [settlement, count] of Object.entries(others)) accounting.settle(settlement as Settlement, count);
 

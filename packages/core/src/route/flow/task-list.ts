@@ -180,7 +180,8 @@ export class TaskList {
 
     if (route !== "continue") {
       const record = recordOf(this.batch, task.index);
-      this.halt(task.index, { route, error: endingError(this.context.policy, this.stepOf(task), record, error) });
+      const { advice } = this.context.accounting;
+      this.halt(task.index, { route, error: endingError(advice, this.stepOf(task), record, error) });
     }
 
     const outcome = { type: "failed", error, verdict } as const;

@@ -85,7 +85,6 @@ export async function openHandler(
     concurrency: plan.options.concurrency,
     timeoutMs,
     slotReleased,
-    route: plan.name,
     originKeys: plan.input.input.originKeys,
     positions: plan.positions,
     replyOnly: plan.output.output.replyOnly,
@@ -258,7 +257,7 @@ export class HandlerCaller {
     returned ??= messages.map(() => null);
     if (!(Array.isArray(returned) && returned.length === indices.length)) {
       const what = Array.isArray(returned) ? `${returned.length} results` : typeof returned;
-      throw coreErrors.BATCH_RESULT({ route: this.options.route, what, count: indices.length });
+      throw coreErrors.BATCH_RESULT({ what, count: indices.length });
     }
 
     const failedKeys: BlockedKeys = new Set();

@@ -9,7 +9,6 @@ import { PartIdentity } from "../../message/parts.ts";
 
 /** What the results of a handler must fit. */
 export interface ResultOptions {
-  readonly route: string;
   /** See `InputCapabilities.originKeys`. */
   readonly originKeys: readonly string[] | undefined;
   /** See `OpenContext.positions`. */
@@ -25,7 +24,7 @@ const NO_RESULTS: readonly Message[] = [];
  * @throws A `config` error for a value of the wrong type. That is a bug in the handler, so the message must not be dropped for it.
  */
 export function toResults(returned: unknown, original: Message, options: ResultOptions): readonly Message[] {
-  const { route, replyOnly } = options;
+  const { replyOnly } = options;
   if (returned === undefined || returned === null) return NO_RESULTS;
 
   const isSeveral = Array.isArray(returned) && returned.every(isMessage);
@@ -35,7 +34,7 @@ export function toResults(returned: unknown, original: Message, options: ResultO
 
   // Reply with an empty array as JSON. A request has one reply, so this can only be a query that found nothing.
   if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
-  if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ route, count: results.length });
+  if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ count: results.length });
   return results.length > 1 ? toParts(results, original, options) : results;
 }
 
@@ -64,13 +63,13 @@ function toParts(results: readonly Message[], original: Message, { positions }: 
 }
 
 /** Returns the error with which a message fails after its handler has thrown. */
-export function handlerFailure(thrown: unknown, batch: MessageBatch, index: number, route: string): unknown {
+export function handlerFailure(thrown: unknown): unknown {
   try {
     const cause = asError(thrown);
     // The wrapper must not hide the kind that the handler's own error has. `NOT_ATTEMPTED` from the handler's own send
     // is wrapped too, or the route would take this message for skipped.
     if (kindOf(thrown, "retryable") !== "retryable" && !isNotAttempted(thrown)) return cause;
-    return coreErrors.HANDLER_FAILED({ route, id: batch.id(index) }, { cause });
+    return coreErrors.HANDLER_FAILED({}, { cause });
   } catch (unreadable) {
     return unreadable;
   }

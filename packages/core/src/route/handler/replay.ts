@@ -30,7 +30,7 @@ export function throughHandler(
       onSkipped: (index) => void (outcomes[index] = failed(signal.reason)),
       onResult: (index, results) => void (resultsOf[index] = results),
       onError: (index, error) => {
-        outcomes[index] = failed(handlerFailure(error, letters, index, plan.name));
+        outcomes[index] = failed(handlerFailure(error));
         return false;
       },
     });

@@ -3,7 +3,7 @@ import { orAborted } from "../../contract/abort.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";
 import type { LoadLink } from "../../contract/load.ts";
 import { coreErrors } from "../../errors/errors.ts";
-import { describeError } from "../../errors/mqb-error.ts";
+import { describeError, type MqbErrorOptions } from "../../errors/mqb-error.ts";
 import type { ConnectionEnd } from "../state/phase.ts";
 import type { Accounting } from "../status/accounting.ts";
 
@@ -65,24 +65,23 @@ export class RouteLoad implements LoadLink {
     if (!this.plan.load!.replaces || this.accounting.snapshot().received > 0) return undefined;
     const tables = (await this.source?.describe?.().catch(() => undefined)) ?? [];
     if (tables.some(({ columns, fields = columns }) => fields.length > 0)) return undefined;
-    const hint = "check the input; if it is meant to be empty, delete the target's records with its own client";
-    return coreErrors.LOAD_DISCARDED({ reason: "the input has no records" }, { hint });
+    const hint = "check the source; if it is meant to be empty, delete the target's records with its own client";
+    return coreErrors.LOAD_DISCARDED({ reason: "the source has no records" }, { hint });
   }
 
   private failureAt(end: ConnectionEnd): Error | undefined {
-    const discarded = (reason: string, hint?: string): Error =>
-      coreErrors.LOAD_DISCARDED({ reason }, hint === undefined ? {} : { hint });
-    if (end.reason === "limit") return discarded("the limit was reached before the end of the input");
+    const discarded = (reason: string, hints?: MqbErrorOptions): Error => coreErrors.LOAD_DISCARDED({ reason }, hints);
+    if (end.reason === "limit") return discarded("the limit was reached before the end of the source");
     if (end.reason === "failed" || end.reason === "connection")
       return coreErrors.LOAD_DISCARDED({ reason: describeError(end.error) }, { cause: end.error });
     const { delivered, replied, deadLettered, rejected, dropped, nacked } = this.accounting.snapshot();
     const cause = this.accounting.drops?.list()[0]?.cause;
     if (nacked > 0) return discarded(`${nacked} messages were returned to the source`);
     if (rejected + dropped > 0 && this.plan.options.onError !== "drop")
-      return discarded(
-        `${rejected + dropped} messages were dropped: ${cause}`,
-        "correct them, or set on_error: drop for the route (mqb copy --on-error drop) to load the others",
-      );
+      return discarded(`${rejected + dropped} messages were dropped: ${cause}`, {
+        hint: "to load the others, set `on_error: drop` on the route",
+        copyHint: "to load the others, pass --on-error drop",
+      });
     if (delivered + replied === 0 && deadLettered + rejected + dropped > 0 && this.plan.load!.replaces)
       return discarded("every message was dropped or dead-lettered");
     return undefined;

@@ -25,7 +25,7 @@ const IDLE_STEPS = 4;
  *
  * @param waitsUntil The monotonic time until which a blocking source waits for its first message.
  */
-export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, waitsUntil = -Infinity): Consumer {
+export function untilIdle(consumer: Consumer, label: string, scope: OpenScope, waitsUntil = -Infinity): Consumer {
   const { clock, log, drainIdleMs } = scope.bridge;
   /** Set once the source has ignored an abort. Its `receive` is still pending, so it can only be reopened. */
   let unresponsive: MqbError | undefined;
@@ -111,7 +111,7 @@ export function untilIdle(consumer: Consumer, type: string, scope: OpenScope, wa
       if (uncommitted === 0) await delivery.commit();
     } catch (error) {
       if (abandon.signal.aborted) {
-        unresponsive = coreErrors.INPUT_UNRESPONSIVE({ input: type, ms: RECEIVE_GRACE_MS });
+        unresponsive = coreErrors.INPUT_UNRESPONSIVE({ source: label, ms: RECEIVE_GRACE_MS });
         log.warn(`route ${scope.route}: ${unresponsive.message}`);
       } else if (signal.aborted || !interrupt.signal.aborted || (error as Error | undefined)?.name !== "AbortError") {
         throw error;

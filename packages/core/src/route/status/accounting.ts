@@ -5,7 +5,8 @@ import { classify } from "../../errors/classify.ts";
 import { codeOf, describeError } from "../../errors/mqb-error.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
-import { decide, type Failure, failureOf, stopError } from "../failure/decide.ts";
+import { type Advice, type FailureKind, nameMessages, stopError } from "../failure/advice.ts";
+import { decide, type Failure, failureOf } from "../failure/decide.ts";
 
 const SETTLEMENTS = [
   "delivered",
@@ -58,7 +59,7 @@ export function retainedBytes(batch: Pick<MessageBatch, "byteLength" | "length">
 }
 
 /** The options of {@link Accounting.reject}. */
-export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost"> {
+export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost" | "failure"> {
   /** The component's own `on_error`. Default: the route's policy. */
   readonly onError?: OnError | undefined;
   /** The result of `Accounting.decide` or `FailingMessage.failed`, if the caller has one. Not `retry` or `dead_letter`. */
@@ -68,6 +69,7 @@ export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost">
 /** The parts of an `Accounting` that default to those of its parent. */
 interface AccountingParts {
   readonly drops?: Drops | undefined;
+  readonly advice?: Advice | undefined;
   readonly policy?: FailurePolicy;
   readonly requests?: Requests | undefined;
   /** Not inherited. */
@@ -101,6 +103,8 @@ export class Accounting {
   private readonly parent: Accounting | undefined;
   /** Records failure causes. `undefined` for an endpoint opened outside a route. */
   readonly drops: Drops | undefined;
+  /** `undefined` outside a route. */
+  readonly advice: Advice | undefined;
   readonly policy: FailurePolicy;
   /** Set if a failure on the route can lead to an error reply. */
   readonly requests: Requests | undefined;
@@ -111,9 +115,10 @@ export class Accounting {
   readonly source: SourceActivity;
 
   /** Counts are also added to `parent`. */
-  constructor(parent?: Accounting, { drops, policy, requests, source }: AccountingParts = {}) {
+  constructor(parent?: Accounting, { drops, advice, policy, requests, source }: AccountingParts = {}) {
     this.parent = parent;
     this.drops = drops ?? parent?.drops;
+    this.advice = advice ?? parent?.advice;
     this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
     this.requests = requests ?? parent?.requests;
     this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
@@ -165,20 +170,20 @@ export class Accounting {
   reject(count: number, id: string, error: unknown, options: RejectOptions = {}): Disposition {
     const { onError, verdict = this.decide(id, error, onError), ...dropOptions } = options;
     if (verdict.sendsErrorReply) return this.failRequest(count, id, error, verdict);
-    if (verdict.route === "fail") {
-      const failure = { class: options.verdict ? classify(error) : "invalid", step: "input", onError } as const;
-      throw stopError(options.location ?? `message ${id}`, error, failure, this.policy);
-    }
+
+    const failure = { class: options.verdict ? classify(error) : "invalid", step: "input", onError } as const;
+    const record = options.location ?? `message ${id}`;
+    if (verdict.route === "fail") throw stopError(record, error, failure, this.advice);
 
     const drops = !this.closed && count > 0 ? this.drops : undefined;
     if (verdict.message === "nack" || verdict.message === "return") {
-      if (error !== undefined) drops?.logNack(count, id, error);
+      if (error !== undefined) drops?.logNack(count, record, error);
       this.settle("nacked", count);
       return nack(error);
     }
 
     const { isTolerated: tolerated = false, message } = verdict;
-    drops?.add(id, error, count, { ...dropOptions, tolerated, isLost: message === "drop" });
+    drops?.add(id, error, count, { ...dropOptions, tolerated, isLost: message === "drop", failure });
     this.settle("rejected", count);
     return reject(error);
   }
@@ -305,6 +310,8 @@ export interface DropOptions {
   readonly tolerated?: boolean;
   /** The message is not invalid, but its source cannot take it back. */
   readonly isLost?: boolean;
+  /** Set if the route's failure handling could have kept the message. It selects the remedy. */
+  readonly failure?: FailureKind;
   /** The origin of the first message, from `MessageBatch.locate`. */
   readonly location?: string | undefined;
 }
@@ -315,35 +322,46 @@ const LOGGED_PER_CODE = 10;
 /** Counts and logs failed messages. Logging is capped per error code, so that one cause cannot hide the others. */
 export class Drops {
   lastCause: string | undefined;
+  /** The remedy for the first drop that the configuration does not ask for. */
+  hint: string | undefined;
   private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
   private readonly nacks = new Map<string, { times: number }>();
   private readonly log: Logger;
+  private readonly advice: Advice;
 
-  constructor(log: Logger) {
+  constructor(log: Logger, advice: Advice) {
     this.log = log;
+    this.advice = advice;
   }
 
   /** Records permanently failed messages. `id` identifies the first one. */
   add(id: string, error: unknown, count = 1, options: DropOptions = {}): void {
-    const { log = true, tolerated = false, isLost = false, location } = options;
-    const cause = describeError(error) + (location === undefined ? "" : ` (${location})`);
+    const { log = true, tolerated = false, isLost = false, location, failure } = options;
+    const reason = describeError(error);
+    const cause = location === undefined ? reason : `${location}: ${reason}`;
     const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
     entry.count += count;
     entry.tolerated &&= tolerated;
     this.lastCause = cause;
-    if (!log) return;
+    if (!log || entry.times >= LOGGED_PER_CODE) return;
     entry.times += 1;
-    const subject = count === 1 ? `message ${id}` : `${count} messages, the first of them ${id},`;
-    const reason = isLost ? "because the source cannot redeliver" : "due to non-retryable error";
-    this.write("error", `Dropping ${subject} ${reason}: ${cause}`, error, entry.times);
+
+    const hint = failure && !tolerated ? this.advice.remedy(error, failure) : this.advice.hintOf(error);
+    if (!tolerated) this.hint ??= hint;
+    // A copy ends with an error that has this hint.
+    const showsHint = tolerated || this.advice.form !== "copy";
+
+    const subject = nameMessages(location ?? `message ${id}`, count);
+    const text = `dropped ${subject}${isLost ? ", which the source cannot redeliver" : ""}: ${reason}`;
+    this.write("error", text, error, entry.times, showsHint ? hint : undefined);
   }
 
-  /** Logs the nacked messages of one batch. */
-  logNack(count: number, id: string, error: unknown): void {
+  /** Logs the nacked messages of one batch. `record` names the first one. */
+  logNack(count: number, record: string, error: unknown): void {
     const entry = getOrCreate(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
     entry.times += 1;
-    const subject = count === 1 ? `Message ${id} goes` : `${count} messages, the first of them ${id}, go`;
-    this.write("warn", `${subject} back to the source: ${describeError(error)}`, error, entry.times);
+    const text = `returned ${nameMessages(record, count)} to the ${this.advice.returnsTo}: ${describeError(error)}`;
+    this.write("warn", text, error, entry.times, this.advice.hintOf(error));
   }
 
   list(): DropCount[] {
@@ -355,11 +373,10 @@ export class Drops {
     }));
   }
 
-  private write(level: "warn" | "error", text: string, error: unknown, times: number): void {
+  private write(level: "warn" | "error", text: string, error: unknown, times: number, hint: string | undefined): void {
     if (times > LOGGED_PER_CODE) return;
     const last = times === LOGGED_PER_CODE ? " (further occurrences are not logged)" : "";
-    const hint = times === 1 && (error as { hint?: unknown } | undefined)?.hint;
     const fields = { code: codeOf(error) ?? UNKNOWN, error };
-    this.log[level](text + last, typeof hint === "string" ? { hint, ...fields } : fields);
+    this.log[level](text + last, times === 1 && hint !== undefined ? { hint, ...fields } : fields);
   }
 }

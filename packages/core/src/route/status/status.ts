@@ -36,6 +36,10 @@ export interface RouteResult {
   readonly outcome: "completed" | "stopped" | "failed";
   /** Why it failed, or what ended it early. */
   readonly error?: unknown;
+  /** If it failed with messages unfinished: a sentence on what became of them. */
+  readonly consequence?: string;
+  /** One remedy for its failure, or else for its first drop that the configuration does not ask for. */
+  readonly hint?: string;
   /** The number of messages that were in flight when the grace period of a stop expired, if any. */
   readonly abandoned?: number;
   readonly accounting: AccountingSnapshot;

@@ -1,7 +1,7 @@
 import { coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
-import { codeOf, describeError, type Logger, onAbort, orAborted, sleep } from "@mqb/core/plugin";
+import { codeOf, describeError, kindOf, type Logger, MqbError, onAbort, orAborted, sleep } from "@mqb/core/plugin";
 import * as z from "zod";
-import { errorChain, hintOf, hostErrors } from "../../errors.ts";
+import { errorChain, hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
 import { countsOf, countsSchema, describeCounts } from "./counts.ts";
 import { overwriting } from "./files.ts";
@@ -12,7 +12,6 @@ import { checkpointOf } from "./resume.ts";
 const WAIT_POLL_MS = 250;
 const DROP_POLL_MS = 100;
 const ORDER_HINT = "steps run from left to right; --filter runs before edit and transform, and --fields after them";
-const HANDLER_HINT = "to keep rejected rows, write a route with dead_letter; to discard them, pass --on-error drop";
 const PROGRESS_INTERVAL_MS = 2000;
 
 export const copy = defineOperation({
@@ -53,23 +52,13 @@ export const copy = defineOperation({
         throw hostErrors.COPY_OUTPUT_CLOSED({ rows, effect: prepared.effect });
       return { ...summary, outcome: "output_closed" as const };
     }
-    if (result.outcome === "failed" && prepared.plan.load)
-      throw new Error(`copy failed: ${describeError(result.error)}`, { cause: result.error });
-    if (codeOf(result.error) === coreErrors.MESSAGE_FAILED.code)
-      throw hostErrors.COPY_STOPPED({ rows, remedies: remediesFor(result, prepared) }, { cause: result.error });
-    if (codeOf(result.error) === "MQB_FIELD_UNKNOWN" && hasSeveralSteps(input))
-      throw hostErrors.COPY_STOPPED({ rows, remedies: [hintOf(result.error)!, ORDER_HINT] }, { cause: result.error });
-    if (result.outcome === "failed")
-      throw new Error(`copy failed after ${rows}: ${describeError(result.error)}`, { cause: result.error });
+    if (result.outcome === "failed") throw failureOf(result, rows, prepared, input);
     if (result.abandoned)
       throw hostErrors.ABANDONED({ reasons: [`abandoned ${result.abandoned} messages after ${rows}`] });
     const tolerated = result.drops.reduce((sum, drop) => sum + (drop.tolerated ? drop.count : 0), 0);
     if (counts.dropped > tolerated) {
-      const causes = result.drops.map((drop) => drop.cause).join("; ");
-      const options = { cause: new Error(causes) };
-      // The usual hint recommends a dlq, which does not take the failures of a handler.
-      const details = input.handler === undefined ? options : { ...options, hint: HANDLER_HINT };
-      throw hostErrors.COPY_DROPPED({ rows, delivered: counts.delivered }, details);
+      const causes = result.drops.filter((drop) => !drop.tolerated).map((drop) => drop.cause);
+      throw hostErrors.COPY_DROPPED({ rows, causes, hint: result.hint });
     }
     return { ...summary, outcome: context.signal.aborted && isEmpty(result) ? ("stopped" as const) : result.outcome };
   },
@@ -80,12 +69,27 @@ function hasSeveralSteps({ source, target, filter, fields }: CopyInput): boolean
   return middlewares > 0 && middlewares + Number(filter !== undefined) + Number(fields !== undefined) > 1;
 }
 
-/** The ways forward, and how the next run keeps the rows of this one. */
-function remediesFor({ error, accounting }: RouteResult, { plan, needsAppend }: PreparedCopy): string[] {
-  const remedies = [hintOf(error)].filter((hint) => hint !== undefined);
-  if (needsAppend && accounting.delivered > 0 && plan.input.input.advances)
-    remedies.push("run the next copy with --append, because the source does not repeat the rows that were written");
-  return remedies;
+/** Returns the error of a failed copy: the cause, what became of the rows, and the route's remedy. */
+function failureOf(result: RouteResult, rows: string, { plan, needsAppend }: PreparedCopy, input: CopyInput): MqbError {
+  const { error: cause, consequence, accounting } = result;
+  const code = codeOf(cause);
+  const reason = describeError(cause);
+  const hint = code === "MQB_FIELD_UNKNOWN" && hasSeveralSteps(input) ? ORDER_HINT : result.hint;
+
+  const consequences = consequence === undefined ? [] : [consequence];
+  if (needsAppend && !plan.load && accounting.delivered > 0 && plan.input.input.advances)
+    consequences.push("The source does not repeat the rows that were written, so run the next copy with --append.");
+
+  if (code === coreErrors.MESSAGE_FAILED.code) {
+    const details = { cause: reason, consequences: [`It had copied ${rows}.`, ...consequences], hint };
+    return hostErrors.COPY_STOPPED(details, { cause });
+  }
+
+  // Any other failure keeps the code of its cause.
+  const summary = plan.load ? `copy failed: ${reason}` : `copy failed after ${rows}: ${reason}`;
+  const message = consequences.length > 0 ? [`${summary}.`, ...consequences].join("\n  ") : summary;
+  const options = hint === undefined ? { cause } : { cause, hint };
+  return new MqbError(code ?? hostErrors.COPY_STOPPED.code, kindOf(cause, "permanent"), message, options);
 }
 
 /** Runs the route, and again while the source is empty and `wait` has not elapsed. */
@@ -97,8 +101,7 @@ async function runCopy(
 ): Promise<RouteResult> {
   const { clock, signal, onProgress } = context;
   // The failure of the route is thrown, so logging it as an error would report it twice.
-  const error: Logger["error"] = (message, fields) =>
-    log[message.startsWith(`route ${COPY_ROUTE} failed`) ? "info" : "error"](message, fields);
+  const error: Logger["error"] = (message, fields) => log[route.state === "failed" ? "info" : "error"](message, fields);
   const started = clock.monotonic();
   // A subscription would miss the messages that are published between two runs.
   const options = { ...context.bridgeOptions, ...(wait > 0 && { drainWaitsUntil: started + wait * 1000 }) };
@@ -108,6 +111,7 @@ async function runCopy(
   const requireFields = requireColumns === "all" && (await fieldRequirement(prepared, context));
   const createRoute = (): Route =>
     bridge.route(COPY_ROUTE, prepared.config, {
+      syntax: { form: "copy", writtenPath: prepared.writtenPath },
       failIfStuck: true,
       requireFields,
       requireColumns,

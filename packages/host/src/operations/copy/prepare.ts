@@ -37,6 +37,7 @@ export interface PreparedCopy {
   /** The argument for `Bridge.route`. */
   readonly config: unknown;
   readonly plan: RoutePlan;
+  readonly writtenPath: Expansion["writtenPath"];
   /** The URIs without their secrets. */
   readonly redacted: { readonly from: string; readonly to: string };
   readonly resume: Expansion["resume"];
@@ -92,6 +93,7 @@ export async function prepareCopy(input: CopyInput, context: HostContext): Promi
     registry,
     config,
     plan,
+    writtenPath: (path) => expansion.writtenPath(path),
     redacted: { from: source.shown, to: target.shown },
     resume: expansion.resume,
     warnings: [...warnings, ...lossWarnings(plan)],

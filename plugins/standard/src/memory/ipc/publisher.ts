@@ -123,10 +123,10 @@ export class IpcPublisher implements Publisher {
       } else {
         outcomes ??= new Array<Outcome>(batch.length).fill(ACCEPTED);
         outcomes[from] = failed(
-          errors.MESSAGE_TOO_LARGE(
-            { target: this.address.url, reason: `a frame has at most ${MAX_WRITTEN_BYTES} bytes` },
-            { hint: "add a dead_letter or a dlq to keep such messages" },
-          ),
+          errors.MESSAGE_TOO_LARGE({
+            target: this.address.url,
+            reason: `a frame has at most ${MAX_WRITTEN_BYTES} bytes`,
+          }),
         );
       }
     };
