@@ -20,7 +20,7 @@ describe("a copy that stores a position", () => {
       for (let run = 0; run < 2; run++) {
         const { code, stderr } = await copy("out.csv", "--append", "--batch-size", size);
         expect(code).toBe(1);
-        expect(stderr).toMatch(/in\.jsonl.* failed and stays at the source/);
+        expect(stderr).toMatch(/stopped at .*in\.jsonl/);
         expect(stderr.match(/is not a JSON object/g)).toHaveLength(1);
         expect(read("out.csv")).toBe("id\n1\n");
       }

@@ -50,6 +50,6 @@ it("prints plain lines, and the cause of a dropped row once", async () => {
   write("in.jsonl", `${ROW}oops\n`);
   const { code, stderr } = await copy("in.jsonl", "out.jsonl|edit?remove=note");
   expect(code).toBe(1);
-  expect(stderr).toMatch(/^error: Dropping message .*record 2 of in\.jsonl\)\nerror\[/);
+  expect(stderr).toMatch(/^error: dropped record 2 of in\.jsonl: .*\nerror\[/);
   expect(stderr.match(/requires a valid JSON payload/g)).toHaveLength(1);
 });

@@ -119,7 +119,7 @@ describe("mqb copy", () => {
     writeFileSync(file("in.txt"), "no json\n");
     const { code, stdout, stderr } = await copy("file:in.txt?format=raw", "file:out.csv?format=csv", "--drain");
     expect([code, stdout]).toEqual([1, ""]);
-    expect(stderr).toMatch(/non-retryable error: .+copy did not deliver every row it read \(0 of 1 rows\)/s);
+    expect(stderr).toMatch(/error: dropped .+copy did not deliver every row it read \(0 of 1 rows\)/s);
   });
 
   it("counts a dead-lettered row as handled", async () => {

@@ -33,7 +33,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   RECORD_TOO_LONG: errorRow<FileLocation & { limit: number }>({
     kind: "permanent",
     message: (p) => `${at(p)}: the record that begins here is longer than ${p.limit} bytes`,
-    hint: "raise max_message_bytes, skip such records with on_oversize: skip, or check the delimiter",
+    hint: "if the delimiter is right, raise max_message_bytes",
   }),
   INVALID_JSON_ARRAY: errorRow<FileLocation & { reason: string }>({
     kind: "permanent",

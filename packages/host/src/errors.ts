@@ -154,9 +154,9 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `copy did not deliver every row it read (${p.rows})${list(p.causes)}`,
     hint: (p) => p.hint,
   }),
-  COPY_STOPPED: errorRow<{ cause: string; consequences: readonly string[]; hint: string | undefined }>({
+  COPY_STOPPED: errorRow<{ cause: string; notes: readonly string[]; hint: string | undefined }>({
     kind: "permanent",
-    message: (p) => `copy ${p.cause}.${list(p.consequences)}`,
+    message: (p) => `copy ${p.cause}.${list(p.notes)}`,
     hint: (p) => p.hint,
   }),
   COPY_OUTPUT_CLOSED: errorRow<{ rows: string; effect: string }>({

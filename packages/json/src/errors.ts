@@ -14,7 +14,7 @@ export const jsonErrors = defineErrors("MQB_JSON", {
     kind: "permanent",
     message: (p) =>
       `the payload is not JSON: it appears to have Confluent schema registry framing (schema id ${p.id}), which the schema_registry middleware decodes`,
-    hint: "install @mqb/schema-registry and add schema_registry, with the registry's url, as the input's last middleware",
+    hint: "install @mqb/schema-registry and add schema_registry, with the registry's url, as the source's first step",
   }),
   TOO_DEEP: errorRow<{ offset: number; limit: number }>({
     kind: "permanent",

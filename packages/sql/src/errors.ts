@@ -9,7 +9,7 @@ interface DatabaseFailure {
 
 const NO_COLUMNS = {
   message: (p: { readonly fields: readonly string[] }) => `the table has no column for ${p.fields.join(", ")}`,
-  hint: "add the columns, collect such fields with extra_column=NAME, or set columns=auto to omit them",
+  hint: "add the columns to the table",
 };
 
 /** Returns `MQB_INVALID_CONFIG` for an error that concerns an option rather than a server. */
@@ -77,13 +77,13 @@ export const errors = defineErrors("MQB_SQL", {
   }),
   NO_DESTINATION: errorRow<{ target: string }>({
     kind: "config",
-    message: (p) => `the output ${p.target} has no table, and the input does not name one`,
-    hint: "set table, or apply_changes: true if the input forwards the change events of a CDC input",
+    message: (p) => `the target ${p.target} has no table, and the source does not name one`,
+    hint: "set table, or apply_changes: true if the source forwards change events",
   }),
   MISSING_COLUMNS: errorRow<{ fields: readonly string[] }>({
     kind: "config",
     message: NO_COLUMNS.message,
-    hint: "set add_columns=true on the target to add the columns, extra_column=NAME to collect such fields, or columns=auto to omit them",
+    hint: "to add the columns, set add_columns=true on the target",
   }),
   UNKNOWN_FIELDS: errorRow<{ fields: readonly string[] }>({ kind: "permanent", ...NO_COLUMNS }),
   FIELD_NAME: errorRow<{ field: string; reason: string }>({

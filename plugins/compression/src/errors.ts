@@ -5,6 +5,6 @@ export const errors = defineErrors("MQB_COMPRESSION", {
   UNREADABLE: errorRow<{ algorithm: string }>({
     kind: "permanent",
     message: (p) => `the payload cannot be decompressed with compression.algorithm: ${p.algorithm}`,
-    hint: "check that the input's middlewares match the sender's",
+    hint: "check that the source's steps match the sender's",
   }),
 });

@@ -36,7 +36,7 @@ export const errors = defineErrors("MQB_ENCRYPTION", {
   KEY_MISMATCH: errorRow<Record<string, never>>({
     kind: "connection",
     message: () => "a message cannot be decrypted with the configured keys and stays at the source",
-    hint: "check key, key_id, decrypt_keys and authenticate_metadata of the input; to discard such messages, set on_error: drop",
+    hint: "check key, key_id, decrypt_keys and authenticate_metadata of the encryption step",
   }),
   FRAME_TRUNCATED: errorRow<{ source: string; offset: number; missing: number }>({
     kind: "permanent",

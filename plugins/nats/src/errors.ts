@@ -5,7 +5,7 @@ import type { ApiError, NatsError } from "nats";
 export const natsErrors = defineErrors("MQB_NATS", {
   SUBJECT_MISMATCH: errorRow<{ pattern: string; reason: string }>({
     kind: "connection",
-    message: (p) => `the message's own subject cannot be used for the output subject ${p.pattern}: ${p.reason}`,
+    message: (p) => `the message's own subject cannot be used for the target subject ${p.pattern}: ${p.reason}`,
     hint: "use a fixed subject, or a pattern that matches the metadata mqb.nats.subject, which a nats input with a wildcard sets",
   }),
   NO_STREAM: errorRow<{ subject: string }>({

@@ -45,7 +45,7 @@ await withServer("nats", NATS_URL, () => {
         dropped: 1,
         inFlight: 0,
       });
-      expect(JSON.stringify(log.entries)).toMatch(/Dropping [^"]*message 1 of the stream [^"]*not this one/);
+      expect(JSON.stringify(log.entries)).toMatch(/dropped [^"]*message 1 of the stream [^"]*not this one/);
       await eventually(() => advisories.length > 0, "the advisory of the server");
       expect(advisories.map(({ payload }) => JSON.parse(String(payload)))).toMatchObject([
         { stream_seq: 1, deliveries: 2 },

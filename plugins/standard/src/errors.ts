@@ -30,7 +30,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   SEND_TIMEOUT: errorRow<{ ms: number }>({
     kind: "retryable",
     message: (p) => `the send did not finish within ${p.ms} ms`,
-    hint: "the sink may have accepted part of the batch; increase `timeout.timeout_ms` if the sink is slow",
+    hint: "the target may have accepted part of the batch; increase `timeout.timeout_ms` if it is slow",
   }),
   ID_CONSTANT: errorRow<{ template: string }>({
     kind: "config",
@@ -69,7 +69,7 @@ export const errors = defineErrors("MQB_STANDARD", {
   UNPACK_FAILED: errorRow<None>({
     kind: "permanent",
     message: () => "the payload cannot be unpacked",
-    hint: "check that `unpack.format` and the input's middlewares match the sender's",
+    hint: "check that `unpack.format` and the source's steps match the sender's",
   }),
   UNPACK_MALFORMED: errorRow<{ format: string; reason: string; offset: number }>({
     kind: "permanent",

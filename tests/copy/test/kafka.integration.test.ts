@@ -169,7 +169,7 @@ it("keys the rows of a file by a field, in the partitions that Java chooses", as
   await succeed('mqb copy events.jsonl "$KAFKA/orders"');
   expect(await placed("orders")).toEqual(rows.map(({ value }) => `0 null ${value}`));
   const mistyped = await run('mqb copy events.jsonl "$KAFKA/events?key=di"');
-  expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("cannot resolve the key") });
+  expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("for its key, but the message has none") });
 });
 
 it("sets the value, timestamp, partition and headers of a record from its row", async () => {

@@ -147,5 +147,5 @@ it("stops following at a message whose template cannot be resolved", async () =>
   const { code, stderr } = await shell.run(
     own(`mqb copy "$MQTT/sensors/#" "$MQTT2/"'\${metadata:topic}/\${payload:room}'`),
   );
-  expect([code, stderr]).toEqual([1, expect.stringContaining('the payload field "room" is missing')]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('needs the field "room"')]);
 });

@@ -17,7 +17,7 @@ export function errorIn(lines: readonly string[]): string {
 /** The first line of an error without the names, keys and numbers that differ between runs. */
 export function causeOf(error: string): string {
   const [line = ""] = error.split("\n");
-  const reason = line.replace(/^.*stays at the source: /, "");
+  const reason = line.replace(/^.*stopped at .*?: /, "");
   return reason.replace(/\{.*?\}|"[^"]*"|\S*\d\S*/g, "…").slice(0, MAX_CAUSE_LENGTH);
 }
 

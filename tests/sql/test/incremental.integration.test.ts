@@ -91,7 +91,7 @@ describe("mqb copy --resume", () => {
     const source = await createDatabase("mariadb", `CREATE TABLE t (id int PRIMARY KEY, ${COLUMNS})`, ROWS);
     const target = await createDatabase("sqlite", `CREATE TABLE t (id int, ${COLUMNS} CHECK (v <> 2))`);
     const { stderr } = await resume(home, uri(source, "t"), uri(target, "t"));
-    expect(stderr).toMatch(/id=2\b.* failed and stays at the source/);
+    expect(stderr).toMatch(/stopped at .*id=2\b/);
     const suffix = /'(\|dlq[^']+)'/.exec(stderr)![1];
     expect((await resume(home, uri(source, "t"), uri(target, "t") + suffix)).code).toBe(0);
     expect(await target.query("SELECT v FROM t ORDER BY id")).toEqual(["1", "3"]);

@@ -89,7 +89,7 @@ export function loadSuite(server: Server): void {
     expect(await rowsOf(db)).toEqual(["3|new", "4|new", "5|default"]);
     expect(await load([...newRows(7), { id: 7, v: "last" }], { key: "id" })).toBe("completed");
     expect(await rowsOf(db)).toEqual(["7|last"]);
-    expect(await load([])).toContain("the input has no records");
+    expect(await load([])).toContain("the source has no records");
     expect(await rowsOf(db)).toEqual(["7|last"]);
     expect(await load({ sqlx: { url: db.url, query: "SELECT * FROM t WHERE id < 0" } })).toBe("completed");
     expect(await rowsOf(db)).toEqual([]);

@@ -3,6 +3,11 @@ import { displayUrl, maskTokens } from "../../src/contract/secrets.ts";
 import { maskSecrets } from "../../src/errors/mask-secrets.ts";
 
 it.each([
+  ["https://api/users/${payload:user_id}.json", "https://api/users/${payload:user_id}.json"],
+  ["https://api/${metadata:key | raw}/x", "https://api/${metadata:key | raw}/x"],
+  ["https://api/x7Kq9mZp2Lw8Rt4v${payload:id}", "https://api/***"],
+  ["https://api/${payload:id}:hunter2", "https://api/***"],
+  ["https://api/${TOKEN:-hunter2}", "https://api/***"],
   ["https://user:pw@api.example:8443/v1/orders-2024-01?token=x", "https://api.example:8443/v1/orders-2024-01"],
   ["http://proxy/bot1234:abc/sendMessage", "http://proxy/***/sendMessage"],
   ["https://chat.example/hooks/x7Kq9mZp2Lw8", "https://chat.example/hooks/***"],

@@ -19,7 +19,7 @@ describe("dropped messages", () => {
     ]);
     const lines = log.at("error");
     expect(lines).toHaveLength(12);
-    expect(lines[0]).toBe("Dropping message a0 due to non-retryable error: because of MQB_A");
+    expect(lines[0]).toBe("dropped message a0: because of MQB_A");
     expect(lines[9]).toContain("(further occurrences are not logged)");
     expect(lines[10]).toContain("b0");
   });
@@ -39,8 +39,8 @@ describe("nacked messages", () => {
     for (let i = 0; i < 50; i++) drops.logNack(3, `id${i}`, of("MQB_A"));
     drops.logNack(1, "x", of("MQB_B"));
     expect(log.at("warn")).toHaveLength(11);
-    expect(log.at("warn")[0]).toBe("3 messages, the first of them id0, go back to the source: because of MQB_A");
-    expect(log.at("warn")[10]).toBe("Message x goes back to the source: because of MQB_B");
+    expect(log.at("warn")[0]).toBe("returned message id0 and 2 more to the source: because of MQB_A");
+    expect(log.at("warn")[10]).toBe("returned message x to the source: because of MQB_B");
     expect(drops.list()).toEqual([]);
   });
 });

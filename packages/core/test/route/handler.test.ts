@@ -90,9 +90,7 @@ describe("a handler", () => {
     expect(consumer.acked).toEqual(["a", "c"]);
     expect(consumer.nacked).toEqual(["bad"]);
     const [line] = log.lines.filter(({ level }) => level === "warn");
-    expect(line!.message).toMatch(
-      /^route r: message [0-9a-f-]{36} failed in the handler: the handler of route "r" failed for message/,
-    );
+    expect(line!.message).toMatch(/^route r: message [0-9a-f-]{36} failed in the handler: the handler failed/);
     const { cause } = line!.fields!["error"] as Error;
     expect((cause as Error).message).toMatch(/^(boom|thrown value: (boom|null|undefined|7))$/);
     if ((cause as Error).message === "boom") expect((cause as Error).stack).toContain("handler.test.ts");
@@ -113,7 +111,7 @@ describe("a handler", () => {
     expect(publisher.texts).toEqual(["a", "c"]);
     expect(consumer.acked).toEqual(["a", "bad", "c"]);
     expect(accounting).toMatchObject({ delivered: 2, dropped: 1 });
-    expect(log.at("error")[0]).toMatch(/^Dropping message .* due to non-retryable error: .*never$/);
+    expect(log.at("error")[0]).toMatch(/^dropped message .*: .*never$/);
   });
 
   it.each([

@@ -3,7 +3,7 @@ import { coreErrors } from "../../src/errors/errors.ts";
 import { Accounting, Drops } from "../../src/route/status/accounting.ts";
 import { FakeLogger } from "../fakes/logger.ts";
 
-const broken = coreErrors.HANDLER_FAILED({ route: "orders", id: "1" });
+const broken = coreErrors.HANDLER_FAILED({});
 
 it("messages dropped by an input middleware are reported with their cause", () => {
   const log = new FakeLogger();
@@ -17,8 +17,8 @@ it("messages dropped by an input middleware are reported with their cause", () =
   expect(drops.list()).toEqual([{ code: broken.code, count: 4, cause: broken.message }]);
   expect(route.snapshot()).toMatchObject({ received: 5, dropped: 4, delivered: 1, inFlight: 0 });
   const texts = log.at("error");
-  expect(texts[0]).toContain("Dropping 3 messages, the first of them id-7, due to");
-  expect(texts[1]).toContain("Dropping message id-9 due to");
+  expect(texts[0]).toContain("dropped message id-7 and 2 more:");
+  expect(texts[1]).toContain("dropped message id-9:");
 });
 
 it("late drops from a closed connection are not reported", () => {

@@ -34,7 +34,7 @@ describe("an error of the source", () => {
     expect(result).toMatchObject({ outcome: "failed", error, accounting: { delivered: 1 } });
     expect(route.status()).toMatchObject({ state: "failed", healthy: false, error: "credentials were rotated" });
     expect([consumer.closed, publisher.closed]).toEqual([1, 1]);
-    expect(log.at("error")).toEqual(["route r failed: credentials were rotated"]);
+    expect(log.at("error")).toEqual(["failed: credentials were rotated"]);
   });
 
   it("that is the end of input completes the route after in-flight batches", async () => {

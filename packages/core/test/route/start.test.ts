@@ -124,7 +124,7 @@ describe("a start with an unreachable endpoint", () => {
       await clock.advance(1);
       expect(await starting).toMatchObject({
         code: "MQB_CORE_START_TIMEOUT",
-        message: `route "r" did not start in time: ${waitingFor} was not connected within 300 ms`,
+        message: `${waitingFor} was not connected within 300 ms`,
       });
     }
   });

@@ -114,14 +114,21 @@ it.each([
 });
 
 it.each([
-  ["a/${metadata:topic}", 'the metadata key "topic" is missing; did you mean ${metadata:mqb.src.mqtt_topic}?'],
-  ["${metadata:mqtt.topic}", 'the metadata key "mqtt.topic" is missing; did you mean ${metadata:mqb.src.mqtt_topic}?'],
-  ["${payload:n}/${payload:nil}", 'the payload field "nil" is missing or null'],
-  ["${payload:tenant}", 'the payload field "tenant" is missing or null; did you mean ${metadata:tenant}?'],
-  ["${metadata:mqb.nats.subject}", 'the metadata key "mqb.nats.subject" is missing'],
-])("names the missing value of %s", (text, expected) => {
+  ["a/${metadata:topic}", 'metadata key "topic"', "the message has none", "${metadata:mqb.src.mqtt_topic}"],
+  ["${metadata:mqtt.topic}", 'metadata key "mqtt.topic"', "the message has none", "${metadata:mqb.src.mqtt_topic}"],
+  ["${payload:n}/${payload:nil}", 'field "nil"', "it is null", undefined],
+  ["${payload:tenant}", 'field "tenant"', "the message has none", "${metadata:tenant}"],
+  ["${metadata:mqb.nats.subject}", 'metadata key "mqb.nats.subject"', "the message has none", undefined],
+])("names the missing value of %s", (text, value, problem, similar) => {
   const metadata = new Map(
     ["mqb.src.mqtt_topic", "subtopic", "x\n.topic", "tenant", "sender.mqb.nats.subject"].map((key) => [key, "v"]),
   );
-  expect(new Template(text, options()).explainMissing(batchOf([new Message(PAYLOAD, metadata)]), 0)).toBe(expected);
+  const error = new Template(text, options()).missingValue(
+    batchOf([new Message(PAYLOAD, metadata)]),
+    0,
+    "api",
+    "its URL",
+  );
+  expect(error.message).toBe(`api needs the ${value} for its URL, but ${problem}`);
+  expect(error.hint).toBe(similar && `did you mean ${similar}?`);
 });

@@ -169,7 +169,10 @@ class MessageFilter implements Stage {
     const { expression, on_error: onError, unmatched } = this.settings;
     const { origins = matches.matched, failed = matches.failed ?? [], incomplete = [] } = selection ?? {};
     const rejected = failed.map(({ index, error: cause }): Rejection => {
-      const error = errors.FILTER_FAILED({ expression }, { cause, ...(onError === "fail" && { onError }) });
+      const error = errors.FILTER_FAILED(
+        { expression },
+        { cause, subject: "the filter", ...(onError === "fail" && { onError }) },
+      );
       return { index, error, onError };
     });
     for (const { index, error } of incomplete) rejected.push({ index, error, onError });

@@ -102,7 +102,7 @@ it("logs at once, and then their sum at most every ten seconds and at the end", 
   const loggedCounts = () => context.log.at("warn").map((line) => Number.parseInt(line, 10));
   const send = (count: number) => publisher.send(messageBatch(count), NEVER);
   await send(100);
-  expect(context.log.at("warn")).toEqual([expect.stringMatching(/^100 message\(s\) go to the dead letters.*rejects/)]);
+  expect(context.log.at("warn")).toEqual([expect.stringMatching(/^sent .* and 99 more to the dead letters.*rejects/)]);
   await send(1);
   await send(2);
   expect(loggedCounts()).toEqual([100]);

@@ -98,7 +98,7 @@ export const middlewares = [
     {
       mqBridge: ["ends", '{"k":1,"s":{"n":1}}', '{"k":1,"s":{"n":2}}'],
       mqb: ["fails", '{"k":1,"s":{"n":1}}'],
-      log: "stays at the source",
+      log: "stopped at ",
     },
     apply(aggregate({ on_error: "fail" }), '{"k":1}', "{}", '{"k":1}'),
   ),

@@ -96,16 +96,12 @@ export const sql = [
     await lab.drain(input(), table(db, { ...AUTO, table: "u", key: "id" }));
     return db.query("TABLE u ORDER BY id");
   }),
-  claim(
-    "a change event that the output rejects",
-    { mqBridge: ["2"], mqb: [], log: "stays at the source" },
-    async (lab) => {
-      const { db, input } = await published(lab, "id int PRIMARY KEY");
-      await db.query("CREATE TABLE u (id int PRIMARY KEY CHECK (id > 1)); INSERT INTO t VALUES (1), (2)");
-      await lab.drain(input(), table(db, { ...AUTO, table: "u", key: "id" }));
-      return db.query("TABLE u");
-    },
-  ),
+  claim("a change event that the output rejects", { mqBridge: ["2"], mqb: [], log: "stopped at " }, async (lab) => {
+    const { db, input } = await published(lab, "id int PRIMARY KEY");
+    await db.query("CREATE TABLE u (id int PRIMARY KEY CHECK (id > 1)); INSERT INTO t VALUES (1), (2)");
+    await lab.drain(input(), table(db, { ...AUTO, table: "u", key: "id" }));
+    return db.query("TABLE u");
+  }),
   claim(
     "values in a change event",
     {

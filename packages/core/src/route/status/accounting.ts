@@ -327,9 +327,9 @@ export class Drops {
   private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
   private readonly nacks = new Map<string, { times: number }>();
   private readonly log: Logger;
-  private readonly advice: Advice;
+  private readonly advice: Advice | undefined;
 
-  constructor(log: Logger, advice: Advice) {
+  constructor(log: Logger, advice?: Advice) {
     this.log = log;
     this.advice = advice;
   }
@@ -346,10 +346,10 @@ export class Drops {
     if (!log || entry.times >= LOGGED_PER_CODE) return;
     entry.times += 1;
 
-    const hint = failure && !tolerated ? this.advice.remedy(error, failure) : this.advice.hintOf(error);
+    const hint = failure && !tolerated ? this.advice?.remedy(error, failure) : this.advice?.hintOf(error);
     if (!tolerated) this.hint ??= hint;
     // A copy ends with an error that has this hint.
-    const showsHint = tolerated || this.advice.form !== "copy";
+    const showsHint = tolerated || this.advice?.form !== "copy";
 
     const subject = nameMessages(location ?? `message ${id}`, count);
     const text = `dropped ${subject}${isLost ? ", which the source cannot redeliver" : ""}: ${reason}`;
@@ -360,8 +360,8 @@ export class Drops {
   logNack(count: number, record: string, error: unknown): void {
     const entry = getOrCreate(this.nacks, codeOf(error) ?? UNKNOWN, () => ({ times: 0 }));
     entry.times += 1;
-    const text = `returned ${nameMessages(record, count)} to the ${this.advice.returnsTo}: ${describeError(error)}`;
-    this.write("warn", text, error, entry.times, this.advice.hintOf(error));
+    const text = `returned ${nameMessages(record, count)} to the ${this.advice?.returnsTo ?? "source"}: ${describeError(error)}`;
+    this.write("warn", text, error, entry.times, this.advice?.hintOf(error));
   }
 
   list(): DropCount[] {

@@ -11,7 +11,8 @@ import { checkpointOf } from "./resume.ts";
 
 const WAIT_POLL_MS = 250;
 const DROP_POLL_MS = 100;
-const ORDER_HINT = "steps run from left to right; --filter runs before edit and transform, and --fields after them";
+const STEP_ORDER =
+  "The steps run from left to right; --filter runs before edit and transform, and --fields after them.";
 const PROGRESS_INTERVAL_MS = 2000;
 
 export const copy = defineOperation({
@@ -71,23 +72,23 @@ function hasSeveralSteps({ source, target, filter, fields }: CopyInput): boolean
 
 /** Returns the error of a failed copy: the cause, what became of the rows, and the route's remedy. */
 function failureOf(result: RouteResult, rows: string, { plan, needsAppend }: PreparedCopy, input: CopyInput): MqbError {
-  const { error: cause, consequence, accounting } = result;
+  const { error: cause, consequence, hint, accounting } = result;
   const code = codeOf(cause);
   const reason = describeError(cause);
-  const hint = code === "MQB_FIELD_UNKNOWN" && hasSeveralSteps(input) ? ORDER_HINT : result.hint;
 
-  const consequences = consequence === undefined ? [] : [consequence];
+  const notes = consequence === undefined ? [] : [consequence];
+  if (code === "MQB_FIELD_UNKNOWN" && hasSeveralSteps(input)) notes.unshift(STEP_ORDER);
   if (needsAppend && !plan.load && accounting.delivered > 0 && plan.input.input.advances)
-    consequences.push("The source does not repeat the rows that were written, so run the next copy with --append.");
+    notes.push("The source does not repeat the rows that were written, so run the next copy with --append.");
 
   if (code === coreErrors.MESSAGE_FAILED.code) {
-    const details = { cause: reason, consequences: [`It had copied ${rows}.`, ...consequences], hint };
+    const details = { cause: reason, notes: [`It had copied ${rows}.`, ...notes], hint };
     return hostErrors.COPY_STOPPED(details, { cause });
   }
 
   // Any other failure keeps the code of its cause.
   const summary = plan.load ? `copy failed: ${reason}` : `copy failed after ${rows}: ${reason}`;
-  const message = consequences.length > 0 ? [`${summary}.`, ...consequences].join("\n  ") : summary;
+  const message = notes.length > 0 ? [`${summary}.`, ...notes].join("\n  ") : summary;
   const options = hint === undefined ? { cause } : { cause, hint };
   return new MqbError(code ?? hostErrors.COPY_STOPPED.code, kindOf(cause, "permanent"), message, options);
 }
