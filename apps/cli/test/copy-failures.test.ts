@@ -38,7 +38,7 @@ describe("a copy that stores a position", () => {
     const suffix = /'(\|dlq[^']+)'/.exec(stderr)![1];
     expect((await copy(`out.csv${suffix}`, "--append")).code).toBe(0);
     expect(read("out.csv")).toBe("id\n1\n3\n");
-    expect(read("dead.jsonl")).toContain("[200]");
+    expect(read("rejected.jsonl")).toContain("[200]");
   });
 
   it("states the remedy for the cause once", async () => {
@@ -48,7 +48,7 @@ describe("a copy that stores a position", () => {
 
   it("exits with 0 if it is told to drop", async () => {
     folder.write("in.jsonl", ROWS);
-    expect((await copy("out.csv")).stderr).toContain("--on-error drop");
+    expect((await copy("out.csv")).code).toBe(1);
     expect((await copy("out.csv", "--append", "--on-error", "drop")).code).toBe(0);
     expect(read("out.csv")).toBe("id\n1\n3\n");
   });

@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => void server.close());
 beforeEach(() => {
   write("in.jsonl", '{"id":1,"name":"a"}\n');
-  write("bad.jsonl", "{oops\n");
+  write("bad.jsonl", '{"id":1}\n{oops\n');
   write("throws.mjs", 'export default () => { throw new Error("boom"); };');
 });
 
@@ -99,7 +99,8 @@ describe("mqb run", () => {
 });
 
 describe("mqb copy", () => {
-  const DROPPED = "error[MQB_HOST_COPY_DROPPED]: copy did not deliver every row it read (0 of 1 rows)";
+  const dropped = (rows: string) =>
+    `error[MQB_HOST_COPY_DROPPED]: copy did not deliver every row it read (${rows} rows)`;
   const DLQ = "|dlq?endpoint=file:rejected.jsonl";
   const NOT_JSON = "the message was rejected by the edit step: it requires a valid JSON payload";
 
@@ -111,7 +112,7 @@ describe("mqb copy", () => {
   it.each([
     {
       args: ["in.jsonl", "API/400"],
-      lines: [`error: dropped record 1 of in.jsonl: ${HTTP_400}`, DROPPED],
+      lines: [`error: dropped record 1 of in.jsonl: ${HTTP_400}`, dropped("0 of 1")],
       hint: `${SAVE}, append '${DLQ}' to the target`,
       remedied: ["in.jsonl", `API/400${DLQ}`],
     },
@@ -127,21 +128,21 @@ describe("mqb copy", () => {
     },
     {
       args: ["bad.jsonl", "null:|edit?remove=id"],
-      lines: [expect.stringContaining(`error: dropped record 1 of bad.jsonl: ${NOT_JSON}`), DROPPED],
+      lines: [expect.stringContaining(`error: dropped record 2 of bad.jsonl: ${NOT_JSON}`), dropped("1 of 2")],
       hint: `${SAVE}, append '${DLQ}' to the target`,
       remedied: ["bad.jsonl", `null:|edit?remove=id${DLQ}`],
     },
     {
       args: ["bad.jsonl|edit?remove=id", "null:"],
-      lines: [expect.stringContaining(`error: dropped record 1 of bad.jsonl: ${NOT_JSON}`), DROPPED],
+      lines: [expect.stringContaining(`error: dropped record 2 of bad.jsonl: ${NOT_JSON}`), dropped("1 of 2")],
       hint: "to skip such messages, pass --on-error drop",
       remedied: ["bad.jsonl|edit?remove=id", "null:", "--on-error", "drop"],
     },
     {
       args: ["bad.jsonl", "null:", "--filter", "id > 0"],
       lines: [
-        expect.stringContaining('copy stopped at record 1 of bad.jsonl: --filter "id > 0" could not be evaluated'),
-        "  It had copied 0 rows.",
+        expect.stringContaining('copy stopped at record 2 of bad.jsonl: --filter "id > 0" could not be evaluated'),
+        "  It had copied 1 row.",
         `  ${STARTS_OVER}`,
       ],
       hint: "to skip such messages, pass --on-error drop",

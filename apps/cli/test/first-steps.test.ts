@@ -50,7 +50,7 @@ describe("common first steps", () => {
       "--batch-size",
       "2",
     ]);
-    expect(stderr).toMatch(/\(record 4 of in\.csv\)\n.*COPY_DROPPED/);
+    expect(stderr).toMatch(/dropped record 4 of in\.csv: .*\n.*COPY_DROPPED/);
   });
 
   it("format=jsonl means raw", async () => {

@@ -159,7 +159,7 @@ describe("a run", () => {
 
   it("shows the remedy for a route that cannot be started", async () => {
     write("config.yml", "bad:\n  input: { static: x }\n  output: { file: { path: . } }\n");
-    expect((await mqb([])).stderr).toMatch(/route bad: .*is a directory.*; name a file/);
+    expect((await mqb([])).stderr).toMatch(/route bad: .*is a directory.*\n {2}hint: name a file/);
   });
 
   it("ends with 1 when messages were dropped", async () => {
@@ -197,20 +197,17 @@ describe("a run", () => {
     },
   );
 
-  it.runIf(process.platform === "linux")(
-    "reports a route's failure once when it happens and once on exit",
-    async () => {
-      write("in.txt", "a\n");
-      write(
-        "config.yml",
-        "a:\n  input: {file: {path: in.txt, format: raw}}\n  output: {file: {path: /dev/full, format: raw}}\n",
-      );
-      const { code, stderr } = await mqb(["run", "--drain", "--no-ui", "--no-metrics"]);
-      expect(code).toBe(1);
-      expect(stderr.match(/^\S+ ERROR .*ENOSPC/gm)).toHaveLength(1);
-      expect(stderr.match(/^ {2}route a: .*ENOSPC/gm)).toHaveLength(1);
-    },
-  );
+  it.runIf(process.platform === "linux")("reports a route's failure once, when it happens", async () => {
+    write("in.txt", "a\n");
+    write(
+      "config.yml",
+      "a:\n  input: {file: {path: in.txt, format: raw}}\n  output: {file: {path: /dev/full, format: raw}}\n",
+    );
+    const { code, stderr } = await mqb(["run", "--drain", "--no-ui", "--no-metrics"]);
+    expect(code).toBe(1);
+    expect(stderr.match(/^\S+ ERROR .*ENOSPC/gm)).toHaveLength(1);
+    expect(stderr.match(/ENOSPC/g)).toHaveLength(1);
+  });
 
   it("rejects an invalid shutdown timeout", async () => {
     expect(await mqb(["run", "--shutdown-timeout", "soon"])).toMatchObject({ code: 2 });

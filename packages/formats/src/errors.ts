@@ -104,8 +104,6 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   CSV_NOT_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
     message: (p) => `a CSV row needs a JSON object with at least one field; this payload is ${p.what}`,
-    hint: "to write each payload as one cell, add the step `edit: { wrap: line }`",
-    copyHint: "to write each payload as one cell, append '|edit?wrap=line' to the target",
   }),
   CSV_TOO_DEEP: errorRow<Record<string, never>>({
     kind: "permanent",

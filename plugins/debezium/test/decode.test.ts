@@ -151,7 +151,7 @@ describe("other records", () => {
     [decimal("2"), '"1.10"', expect.stringContaining("cannot decode v of shop.t: it is not Base64")],
     [decimal("999999999"), '"AQ=="', expect.stringContaining("it is not a valid decimal")],
     [time("Date"), "1.5", expect.stringContaining("it is not a 64-bit integer")],
-    [{ type: "array" }, "[]", expect.stringContaining("rejected by the debezium step")],
+    [{ type: "array" }, "[]", expect.stringContaining("rejected by input.middlewares[0].debezium")],
   ])("%j converts %s", async (field, json, expected) => {
     expect(await decodeValue(field, json)).toEqual(expected);
   });

@@ -32,7 +32,7 @@ describe("in-flight messages when a route is aborted", () => {
       const { result, errors } = await abortRoute(input);
       expect(result.accounting).toMatchObject({ received: 2, nacked: 0, dropped: 2, inFlight: 0 });
       expect(errors).toEqual([
-        expect.stringMatching(/2 messages were read and not delivered.*"source" cannot redeliver/),
+        expect.stringMatching(/2 messages were read and not delivered.*source cannot redeliver/),
       ]);
     },
   );

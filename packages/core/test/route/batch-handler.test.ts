@@ -95,6 +95,6 @@ describe("a batch handler", () => {
     const { calls, consumer, result } = await run(["a1", "a2", "a3", "a4"], batch, options, { on_error: "fail" });
     expect([calls, consumer.acked]).toEqual([["a1 a2 a3 a4", "a1 a2", "a1", "a2"], ["a1"]]);
     expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_MESSAGE_FAILED" } });
-    expect(result.error).toMatchObject({ hint: expect.stringMatching(/^fix the handler.*dead_letter/) });
+    expect(result.error).toMatchObject({ hint: expect.stringContaining("give the route a `dead_letter`") });
   });
 });

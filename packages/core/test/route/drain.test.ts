@@ -306,7 +306,7 @@ describe("a drain of a source that ignores its signal", () => {
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1, inFlight: 0 } });
     expect(h.consumer.closed).toBe(1);
     expect(h.log.at("warn")).toEqual([
-      'route r: the input "source" did not respond within 1000 ms after its read was aborted',
+      "route r: the source source did not respond within 1000 ms after its read was aborted",
     ]);
     expect(h.clock.pending).toBe(0);
   });

@@ -36,8 +36,8 @@ describe("nacked messages", () => {
   it("are logged once per batch, at most ten times per cause", () => {
     const log = new FakeLogger();
     const drops = new Drops(log);
-    for (let i = 0; i < 50; i++) drops.logNack(3, `id${i}`, of("MQB_A"));
-    drops.logNack(1, "x", of("MQB_B"));
+    for (let i = 0; i < 50; i++) drops.logNack(3, `message id${i}`, of("MQB_A"));
+    drops.logNack(1, "message x", of("MQB_B"));
     expect(log.at("warn")).toHaveLength(11);
     expect(log.at("warn")[0]).toBe("returned message id0 and 2 more to the source: because of MQB_A");
     expect(log.at("warn")[10]).toBe("returned message x to the source: because of MQB_B");

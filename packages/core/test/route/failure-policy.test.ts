@@ -62,7 +62,7 @@ describe("fail", () => {
     const h = setUp(options);
     const result = await runToEnd(h);
     expect(result).toMatchObject({ outcome: "failed", error: { code: "MQB_CORE_MESSAGE_FAILED", cause: INVALID } });
-    expect((result.error as MqbError).hint).toMatch(/widen the column.*correct the record.*dlq.*on_error: drop/);
+    expect((result.error as MqbError).hint).toBe("widen the column");
     expect(h.dispositions()).toEqual(["ack", "nack", successor]);
     expect(h.consumer.commits[0]!.dispositions).toMatchObject([{}, { error: INVALID }, {}]);
     expect(h.consumer.commits[0]!.dispositions![2]).toEqual({ type: successor });

@@ -162,7 +162,7 @@ describe("a route that lost its connection", () => {
         .status()
         .recentErrors?.map(({ error }) => error)
         .join(),
-    ).toContain("the input was not connected within 700 ms: away");
+    ).toContain("the source was not connected within 700 ms: away");
     await clock.run(route.stop());
   });
 

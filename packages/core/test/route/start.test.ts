@@ -114,8 +114,8 @@ describe("a start with an unreachable endpoint", () => {
 
   it("that does not respond fails and names the endpoint", async () => {
     for (const [ends, waitingFor] of [
-      [{ publisher: () => never<FakePublisher>() }, "the output"],
-      [{ consumer: () => never<FakeConsumer>() }, "the input"],
+      [{ publisher: () => never<FakePublisher>() }, "the target"],
+      [{ consumer: () => never<FakeConsumer>() }, "the source"],
     ] as const) {
       const { route, clock } = harness({ ...ends, route: { startup_timeout_ms: 300 } });
       const starting = route.start().catch((error: unknown) => error);

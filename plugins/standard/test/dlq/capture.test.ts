@@ -99,7 +99,7 @@ it("sends its letters one batch after another", async () => {
 it("logs at once, and then their sum at most every ten seconds and at the end", async () => {
   const { sink, context, clock, publisher } = await setUp();
   sink.failWhen(() => rejected);
-  const loggedCounts = () => context.log.at("warn").map((line) => Number.parseInt(line, 10));
+  const loggedCounts = () => context.log.at("warn").map((line) => Number(/and (\d+) more/.exec(line)?.[1]) + 1);
   const send = (count: number) => publisher.send(messageBatch(count), NEVER);
   await send(100);
   expect(context.log.at("warn")).toEqual([expect.stringMatching(/^sent .* and 99 more to the dead letters.*rejects/)]);

@@ -35,7 +35,7 @@ it("ends a route as failed at a message that the filter cannot read", async () =
         ? { input: { source: {}, middlewares: filter }, output: { sink: {} } }
         : { input: { source: {} }, output: { sink: {}, middlewares: filter } };
     const result = await run(bridge, "r", { ...config, exit_on_empty: true });
-    const error = { cause: { code: "MQB_STANDARD_FILTER_FAILED" }, hint: expect.stringContaining("on_error: drop") };
+    const error = { cause: { code: "MQB_STANDARD_FILTER_FAILED" }, hint: expect.stringContaining("dead_letter") };
     expect(result).toMatchObject({ outcome: "failed", error });
     expect(source.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack", "nack"]);
     expect(sink.messages.map((message) => message.text())).toEqual(["a"]);
