@@ -98,7 +98,7 @@ it.each([
         output: { file: { path: out.csv, format: csv } }`,
     );
     const run = startMain(["run", "-c", "mqb.yaml", "--no-metrics"], { cwd: folder.path });
-    await Promise.any([run.waitFor(/dropped message/), run.waitFor(/dropped message/, "stdout")]);
+    await Promise.any([run.waitFor(/dropped /), run.waitFor(/dropped /, "stdout")]);
     expect((await run.stop()).code).toBe(code);
   },
 );

@@ -35,7 +35,7 @@ it("loads a CSV file into a new table, exports it to Parquet and queries it", as
   expect(await copy(dir, `${url}?query=select count(*) from orders`, "-")).toBe('{"count":2}\n');
 
   await writeFile(dir.file("bad.csv"), "id,amount\n3,1\n4,many\n");
-  await expect(copy(dir, "bad.csv", `${url}?table=orders`)).rejects.toThrow(/amount.*record 2 of bad\.csv/);
+  await expect(copy(dir, "bad.csv", `${url}?table=orders`)).rejects.toThrow(/record 2 of bad\.csv.*amount/);
 
   await writeFile(dir.file("codes.csv"), "id\n007\n");
   await expect(copy(dir, "codes.csv", `${url}?table=orders`)).rejects.toThrow(
