@@ -48,7 +48,7 @@ it("a failed route appears in health, metrics and status, and the others continu
   await running(async (run, health, metrics) => {
     expect(await health()).toBe("OK\n");
     folder.write("rotated", "");
-    await run.stderr(/ERROR.*sick.*the password is not accepted any more/);
+    await run.stderr(/ERROR.*failed: .*the password is not accepted any more/);
     await expect.poll(health).toMatch(/^sick: failed [A-Z_]+\n$/);
     const text = await metrics();
     expect(text).toContain('mqb_route_up{route="sick"} 0\n');
