@@ -20,7 +20,7 @@ describe("a copy that stores a position", () => {
       for (let run = 0; run < 2; run++) {
         const { code, stderr } = await copy("out.csv", "--append", "--batch-size", size);
         expect(code).toBe(1);
-        expect(stderr).toMatch(/in\.jsonl.* failed and stays at the source/);
+        expect(stderr).toMatch(/stopped at .*in\.jsonl/);
         expect(stderr.match(/is not a JSON object/g)).toHaveLength(1);
         expect(read("out.csv")).toBe("id\n1\n");
       }
@@ -38,7 +38,7 @@ describe("a copy that stores a position", () => {
     const suffix = /'(\|dlq[^']+)'/.exec(stderr)![1];
     expect((await copy(`out.csv${suffix}`, "--append")).code).toBe(0);
     expect(read("out.csv")).toBe("id\n1\n3\n");
-    expect(read("dead.jsonl")).toContain("[200]");
+    expect(read("rejected.jsonl")).toContain("[200]");
   });
 
   it("states the remedy for the cause once", async () => {
@@ -48,7 +48,7 @@ describe("a copy that stores a position", () => {
 
   it("exits with 0 if it is told to drop", async () => {
     folder.write("in.jsonl", ROWS);
-    expect((await copy("out.csv")).stderr).toContain("--on-error drop");
+    expect((await copy("out.csv")).code).toBe(1);
     expect((await copy("out.csv", "--append", "--on-error", "drop")).code).toBe(0);
     expect(read("out.csv")).toBe("id\n1\n3\n");
   });
@@ -98,7 +98,7 @@ it.each([
         output: { file: { path: out.csv, format: csv } }`,
     );
     const run = startMain(["run", "-c", "mqb.yaml", "--no-metrics"], { cwd: folder.path });
-    await Promise.any([run.waitFor(/Dropping/), run.waitFor(/Dropping/, "stdout")]);
+    await Promise.any([run.waitFor(/dropped /), run.waitFor(/dropped /, "stdout")]);
     expect((await run.stop()).code).toBe(code);
   },
 );

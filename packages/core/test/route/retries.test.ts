@@ -183,7 +183,7 @@ describe("the log of a failing route", () => {
     let cause: string | undefined = "HTTP 500";
     const { clock, log } = await start(1, () => (cause ? Promise.reject(new Error(cause)) : undefined));
     await clock.advance(59_000);
-    expect(log.at("warn")).toEqual(["offset 0 failed in the output: HTTP 500; retrying"]);
+    expect(log.at("warn")).toEqual(["offset 0 failed: HTTP 500; retrying"]);
 
     await clock.advance(11_000);
     expect(log.at("warn").slice(1)).toEqual([expect.stringMatching(/failed \d+ times in the output: HTTP 500/)]);

@@ -114,8 +114,8 @@ describe("a start with an unreachable endpoint", () => {
 
   it("that does not respond fails and names the endpoint", async () => {
     for (const [ends, waitingFor] of [
-      [{ publisher: () => never<FakePublisher>() }, "the output"],
-      [{ consumer: () => never<FakeConsumer>() }, "the input"],
+      [{ publisher: () => never<FakePublisher>() }, "the target"],
+      [{ consumer: () => never<FakeConsumer>() }, "the source"],
     ] as const) {
       const { route, clock } = harness({ ...ends, route: { startup_timeout_ms: 300 } });
       const starting = route.start().catch((error: unknown) => error);
@@ -124,7 +124,7 @@ describe("a start with an unreachable endpoint", () => {
       await clock.advance(1);
       expect(await starting).toMatchObject({
         code: "MQB_CORE_START_TIMEOUT",
-        message: `route "r" did not start in time: ${waitingFor} was not connected within 300 ms`,
+        message: `${waitingFor} was not connected within 300 ms`,
       });
     }
   });
