@@ -30,7 +30,7 @@ beforeEach(() => {
 
 const STOPPED = "stopped at record 1 of in.jsonl";
 const READ_AGAIN = "The message was not acknowledged, so the next run reads it again.";
-const STARTS_OVER = "The source stores no position, so the next run starts over.";
+const STARTS_OVER = "The source has no checkpoint, so the next run starts over.";
 const SAVE = "to save such messages and continue";
 const DEAD_LETTER = `${SAVE}, add \`dead_letter: rejected.jsonl\` to the route`;
 const NO_USER_ID = 'needs the field "user_id" for its URL, but the message has none';

@@ -56,11 +56,13 @@ export const stderrLogger: Logger = {
   warn(message, fields) {
     // The warning about a handler's dead letter is the only report of its exception.
     const stack = typeof fields?.["stack"] === "string" ? `\n${fields["stack"]}` : "";
-    console.error(`mqb: warning: ${withRoute(message, fields)}${stack}`);
+    console.error(`mqb: warning: ${formatEntry(message, fields)}${stack}`);
   },
-  error: (message, fields) => console.error(`mqb: error: ${withRoute(message, fields)}`),
+  error: (message, fields) => console.error(`mqb: error: ${formatEntry(message, fields)}`),
 };
 
-function withRoute(message: string, fields: LogFields = {}): string {
-  return typeof fields["route"] === "string" ? `${fields["route"]}: ${message}` : message;
+/** Puts the route's name before a message, and the hint below it. */
+function formatEntry(message: string, { route, hint }: LogFields = {}): string {
+  const prefix = typeof route === "string" ? `${route}: ` : "";
+  return prefix + message + (typeof hint === "string" ? `\n  hint: ${hint}` : "");
 }

@@ -16,7 +16,7 @@ it.each([
   [
     "a source without a position",
     { source: { advances: false } },
-    "The source stores no position, so the next run starts over.",
+    "The source has no checkpoint, so the next run starts over.",
   ],
   [
     "a pipe",

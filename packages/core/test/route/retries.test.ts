@@ -186,7 +186,7 @@ describe("the log of a failing route", () => {
     expect(log.at("warn")).toEqual(["offset 0 failed: HTTP 500; retrying"]);
 
     await clock.advance(11_000);
-    expect(log.at("warn").slice(1)).toEqual([expect.stringMatching(/failed \d+ times in the output: HTTP 500/)]);
+    expect(log.at("warn").slice(1)).toEqual([expect.stringMatching(/failed \d+ times: HTTP 500/)]);
 
     cause = "disk full";
     await clock.advance(20_000);

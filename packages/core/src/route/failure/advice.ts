@@ -99,7 +99,7 @@ export class Advice {
       const outcome = deadLetter ? "sent to the dead letters" : "dropped";
       return `${subject} ${outcome}, because the source cannot deliver ${pronoun} again.`;
     }
-    if (!advances && !listener && !isPipe) return "The source stores no position, so the next run starts over.";
+    if (!advances && !listener && !isPipe) return "The source has no checkpoint, so the next run starts over.";
     if (delivery.losesAtStop) return `${subject} not saved: the source does not keep ${pronoun} for the next run.`;
     if (listener) return `${subject} answered with an error, so the sender has to send ${pronoun} again.`;
     return `${subject} not acknowledged, so the next run reads ${pronoun} again.`;
