@@ -100,7 +100,7 @@ export class TableSchema {
 
   /** Creates a missing table. Returns `false` if neither the description nor a row has a column for it. */
   async ensure(name: string, source: TableDescription | undefined, rows: readonly Sample[], signal: AbortSignal) {
-    const { client, config, log } = this.context;
+    const { client, log } = this.context;
     if (this.owned.has(name)) return true;
     const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
     if (!found?.result) {

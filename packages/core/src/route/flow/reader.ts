@@ -163,7 +163,7 @@ export class Reader {
 
   /** Makes the sink store what it has accepted, because those messages have used up `max_in_flight_bytes`. */
   private demandDeferredAcks(): void {
-    const { gate, log, plan } = this.context;
+    const { gate, log } = this.context;
     gate?.demand();
     if (this.hasLoggedMemoryLimit) return;
 

@@ -36,7 +36,7 @@ export class Watchdog {
 
   /** Counts a batch as overdue unless the returned function is called in time. That function is idempotent. */
   watch(): () => void {
-    const { plan, log, timers } = this.settings;
+    const { log, timers } = this.settings;
     let isOverdue = false;
 
     const cancel = timers.start(OVERDUE_MS, () => {
