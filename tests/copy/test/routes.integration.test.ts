@@ -233,10 +233,10 @@ it("posts queued invoices, and retries those that fail", async () => {
     rejected: [2, 3].map(invoice),
   });
 
-  await queues.publish("invoices", [1, 2, 3].map(invoice));
+  await queues.publish("invoices", [1, 2, 3].map(invoice), {});
   await run({ read, expected: outputFor([1]) });
 
-  await queues.publish("invoices", [invoice(4)]);
+  await queues.publish("invoices", [invoice(4)], {});
   await run({ read, expected: outputFor([1, 4]) });
   expect(await queues.read("invoices")).toEqual([]);
 });

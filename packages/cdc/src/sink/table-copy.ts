@@ -23,7 +23,7 @@ import {
   writeUncovered,
 } from "@mqb/sql/unstable";
 import type { CopyConnection } from "./copy-connection.ts";
-import { type CopyPlan, type CopyRequest, isSame, needsOverwrite, planCopy, } from "./copy-plan.ts";
+import { type CopyPlan, type CopyRequest, isSame, needsOverwrite, planCopy } from "./copy-plan.ts";
 
 interface CopySetup extends CopyRequest {
   /** Throws in a transaction of a former leader. */

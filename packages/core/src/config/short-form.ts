@@ -1,7 +1,7 @@
 import type { References } from "../contract/definition.ts";
 import type { Registry } from "../plugin/registry.ts";
-import type { RouteSyntax } from "../route/failure/advice.ts";
 import { type CheckedRoute, checkRoute } from "./check-route.ts";
+import type { Path } from "./path.ts";
 import { Problems } from "./problem.ts";
 import { isMap } from "./value-type.ts";
 
@@ -21,7 +21,7 @@ export function checkEitherForm(
   name: string,
   raw: unknown,
   { registry, references, baseDir }: Scope,
-): CheckedRoute & Pick<RouteSyntax, "writtenPath"> & { readonly notices?: readonly string[] } {
+): CheckedRoute & { readonly notices?: readonly string[]; readonly writtenPath?: ((path: Path) => Path) | undefined } {
   if (!isShortRoute(raw)) return checkRoute(registry, name, raw, references);
 
   const uris = registry.service("uris");

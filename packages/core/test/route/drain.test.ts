@@ -305,9 +305,7 @@ describe("a drain of a source that ignores its signal", () => {
     await h.clock.advance(1);
     expect(await h.route.done).toMatchObject({ outcome: "completed", accounting: { delivered: 1, inFlight: 0 } });
     expect(h.consumer.closed).toBe(1);
-    expect(h.log.at("warn")).toEqual([
-      "the source source did not respond within 1000 ms after its read was aborted",
-    ]);
+    expect(h.log.at("warn")).toEqual(["the source source did not respond within 1000 ms after its read was aborted"]);
     expect(h.clock.pending).toBe(0);
   });
 
