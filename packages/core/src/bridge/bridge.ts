@@ -18,7 +18,7 @@ import type { StateStore, StoreOptions } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { progressAt } from "../route/failure/passed-steps.ts";
+import { outputStepsBefore, progressAt } from "../route/failure/passed-steps.ts";
 import { openHandler } from "../route/handler/caller.ts";
 import { throughHandler } from "../route/handler/replay.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
@@ -27,7 +27,7 @@ import { adaptLogger } from "./adapt-logger.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { openStore, standaloneScope } from "./context.ts";
 import { getOrCreate } from "../util/get-or-create.ts";
-import { openBacklog, openConsumer, openPublisher, openSteps, resolveToOpen } from "./open.ts";
+import { describeWithoutSource, openBacklog, openConsumer, openPublisher, openSteps, resolveToOpen } from "./open.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 import { SharedResources } from "./shared.ts";
 
@@ -121,8 +121,12 @@ export interface Bridge {
   ): Promise<Consumer>;
   /** Measures the backlog of a source once, without side effects. Resolves with `undefined` if it cannot know it. */
   measureBacklog(config: unknown, signal: AbortSignal): Promise<SourceBacklog | undefined>;
-  /** Like `openPublisher`, for the output of a plan or a part of it. */
-  openPlanned(plan: RoutePlan, output: ResolvedEndpoint): Promise<Publisher>;
+  /**
+   * Like `openPublisher`, for the output of a plan or a part of it.
+   * @param replaysAt For the source's own messages: the path at which they enter, which is `output` or that of a `dlq`. The
+   * output then gets the source's columns, as it does in the route.
+   */
+  openPlanned(plan: RoutePlan, output: ResolvedEndpoint, replaysAt?: string): Promise<Publisher>;
   /**
    * Opens the steps of a plan that a dead letter has not passed, in front of `sink`. Closing the result leaves `sink` open.
    * @param steps The `middlewares` in the order in which a message passes them, and whether the plan's handler follows.
@@ -247,10 +251,14 @@ export function createBridge(options: BridgeOptions): Bridge {
       });
       return { ...publisher, replies };
     },
-    openPlanned: (plan, output) =>
-      openDirectPublisher(scopeOf(plan.name), (own) =>
-        openPublisher(output, { ...own, route: plan.name, progressAt: (path) => progressAt(plan, path) }),
-      ),
+    openPlanned: (plan, output, replaysAt) =>
+      openDirectPublisher(scopeOf(plan.name), (direct) => {
+        const own: OpenScope = { ...direct, route: plan.name, progressAt: (path) => progressAt(plan, path) };
+        if (replaysAt === undefined) return openPublisher(output, own);
+
+        const describeInput = describeWithoutSource(plan, outputStepsBefore(plan, replaysAt), own);
+        return openPublisher(output, { ...own, tables: { ...own.tables, describeInput } });
+      }),
     async openSteps(plan, { middlewares, callsHandler, target }, sink) {
       const handler = callsHandler ? await openHandler(plan, scopeOf(plan.name)) : undefined;
       const send = handler ? throughHandler(sink, handler, plan) : sink.send.bind(sink);

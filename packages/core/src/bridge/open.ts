@@ -3,6 +3,7 @@
 
 import type { RoutePlan } from "../config/check-route.ts";
 import { leavesGaps } from "../config/gaps.ts";
+import { mention } from "../config/label.ts";
 import { formatPath, type Path, splitPath } from "../config/path.ts";
 import { Problems } from "../config/problem.ts";
 import { type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../config/resolve.ts";
@@ -19,6 +20,7 @@ import { withUnsettledLetters } from "../route/source/unsettled-letters.ts";
 import type { Injector } from "../route/source/injector.ts";
 import { overwrites } from "../config/order.ts";
 import { untilIdle } from "../route/source/until-idle.ts";
+import { getOrCreate } from "../util/get-or-create.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
 import { commitGuard } from "./commit-guard.ts";
 import {
@@ -34,7 +36,7 @@ import {
 import { type Describe, describeAfter, describeNothing } from "./describe.ts";
 import { withErrorReplies } from "./error-replies.ts";
 import { serialized, withoutOvertaking } from "./ordering.ts";
-import { assertReadOnly, withoutCommits } from "./read-only.ts";
+import { assertReadOnly, readOnlySupport, withoutCommits } from "./read-only.ts";
 import { shareForReplay } from "./reentry.ts";
 import type { BridgeScope, OpenScope } from "./scope.ts";
 
@@ -327,10 +329,11 @@ async function openUnlessAborted<T extends Closable>({ signal }: OpenScope, open
 }
 
 /** Rejects a dry run before anything opens. The endpoints nested in a structural one are checked when they open. */
-function checkReadOnly({ type, side, definition, config, middlewares }: ResolvedEndpoint): void {
-  if (!definition.structural) assertReadOnly(`the ${side} "${type}"`, definition[side]!.readOnly, config);
+function checkReadOnly(resolved: ResolvedEndpoint): void {
+  const { side, definition, config, middlewares } = resolved;
+  if (!definition.structural) assertReadOnly(mention(resolved), definition[side]!.readOnly, config);
   for (const middleware of middlewares)
-    assertReadOnly(`the middleware "${middleware.name}"`, middleware.definition.readOnly, middleware.config);
+    assertReadOnly(`the step "${middleware.name}"`, middleware.definition.readOnly, middleware.config);
 }
 
 /** Calls `EndpointDefinition.reserve` of a source, if it has one. */
@@ -357,6 +360,40 @@ export async function openBacklog(
     positions,
   };
   return await input.definition.openBacklog?.(input.config, contextFor(input, "input", scope));
+}
+
+/**
+ * Describes a route's messages for a target that is opened without its source, as in a replay. The target would otherwise
+ * choose other types than it does in the route: a number from a CSV file would be stored as a string.
+ * @param outputSteps The middlewares of the output that the messages have passed, in that order.
+ * @returns `undefined` if nothing is known. The function rejects if the source cannot be opened.
+ */
+export function describeWithoutSource(
+  { input, handler }: RoutePlan,
+  outputSteps: readonly ResolvedMiddleware[],
+  scope: OpenScope,
+): Describe | undefined {
+  // A broker has no columns, so it need not be reachable.
+  const isBroker = input.input.system !== undefined;
+  if (handler || isBroker || readOnlySupport(input.definition.input?.readOnly, input.config) !== true) return undefined;
+
+  const results = new Map<string | undefined, ReturnType<Describe>>();
+  let describe: Describe | undefined = (table) => getOrCreate(results, table, () => askSource(input, table, scope));
+  for (const step of [...input.middlewares.toReversed(), ...outputSteps]) {
+    describe = describeAfter(step, describe, contextFor(step, "output", scope));
+  }
+  return describe;
+}
+
+/** Opens a source without side effects and without its middlewares, only to get its description. */
+async function askSource(input: ResolvedEndpoint, table: string | undefined, scope: OpenScope): ReturnType<Describe> {
+  const bridge = { ...scope.bridge, log: silentLogger, readOnly: true };
+  const source = await openConsumer({ ...input, middlewares: [] }, { ...scope, bridge });
+  try {
+    return (await source.describe?.(table)) ?? [];
+  } finally {
+    await closeEndpoint(source, "source", scope);
+  }
 }
 
 /**

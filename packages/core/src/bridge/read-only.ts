@@ -3,9 +3,17 @@ import type { Consumer } from "../contract/endpoint.ts";
 import type { StateEntry, StateStore, StateWrite, WriteResult } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 
+/** Returns `true` if a configuration has no side effects, or else the reason if one is declared. */
+export function readOnlySupport(
+  declared: ReadOnlySupport<unknown> | undefined,
+  config: unknown,
+): true | string | undefined {
+  return typeof declared === "function" ? declared(config) : declared;
+}
+
 /** @throws `MQB_CORE_NOT_READ_ONLY` unless the component declares that this configuration has no side effects. */
 export function assertReadOnly(what: string, declared: ReadOnlySupport<unknown> | undefined, config?: unknown): void {
-  const support = typeof declared === "function" ? declared(config) : declared;
+  const support = readOnlySupport(declared, config);
   if (support !== true) throw coreErrors.NOT_READ_ONLY({ what, reason: support });
 }
 

@@ -43,6 +43,12 @@ export function stepsBefore(
   return path === "output" ? steps : targetStepsBefore([output], path, steps);
 }
 
+/** The middlewares of the output among {@link stepsBefore}. */
+export function outputStepsBefore(plan: RoutePlan, path: string): ResolvedMiddleware[] {
+  const steps = stepsBefore(plan, path) ?? [];
+  return steps.flatMap((step) => (step.kind === "middleware" && step.side === "output" ? [step.middleware] : []));
+}
+
 /** Returns the progress of a message that fails at `path`. See {@link stepsBefore}. */
 export function progressAt(plan: RoutePlan, path: string): Progress | undefined {
   const passed = stepsBefore(plan, path)?.map((step) => stepId(plan.name, step));

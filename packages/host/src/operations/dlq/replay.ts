@@ -199,7 +199,8 @@ export class Replay {
   /** Opens the target below a capture for the rest of the replay. */
   private async openTarget({ path, below }: Capture): Promise<Pick<Publisher, "send">> {
     const { plan, bridge } = this.target;
-    const publisher = this.opened.get(path) ?? (await bridge.openPlanned(plan, below));
+    const entry = path === ROUTE_CAPTURE ? "output" : path;
+    const publisher = this.opened.get(path) ?? (await bridge.openPlanned(plan, below, entry));
     this.opened.set(path, publisher);
 
     return {
