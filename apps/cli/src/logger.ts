@@ -81,11 +81,15 @@ function briefLine(level: Level, message: string, fields: LogFields | undefined,
   return `${label ? `${options.paint?.(level, label) ?? label} ` : ""}${bodyOf(text, options.redactor)}\n`;
 }
 
-/** The message and its fields, with the hint on its own line. Only JSON has the fields `route` and `code`. */
+/** The message and its fields, with the hint and a stack trace on their own lines. Only JSON has the fields `route` and `code`. */
 function textOf(message: string, fields: LogFields | undefined, redactor: Redactor): string {
-  const { route: _route, code: _code, hint, ...others } = fields ?? {};
+  const { route: _route, code: _code, hint, stack, ...others } = fields ?? {};
   const pairs = pairsOf(withoutRepeatedError(others, message), redactor);
-  return message + pairs + (typeof hint === "string" ? `\nhint: ${hint}` : "");
+
+  const lines = [message + pairs];
+  if (typeof hint === "string") lines.push(`hint: ${hint}`);
+  if (stack !== undefined) lines.push(typeof stack === "string" ? stack : toJson(stack, redactor));
+  return lines.join("\n");
 }
 
 function withoutRepeatedError(fields: LogFields, message: string): [string, unknown][] {

@@ -71,7 +71,7 @@ describe("mqb run", () => {
     [
       "from: in.jsonl, to: 'API/404'",
       `${STOPPED}: a request to API/404 failed: POST returned HTTP 404.\n${READ_AGAIN}`,
-      "check the URL and the method; `mqb list` shows the schemes of databases and search indexes",
+      "check the URL and the method",
     ],
     [
       "from: in.jsonl, to: 'API/401'",

@@ -22,9 +22,19 @@ describe("log lines", () => {
   it("are one line each, with time, level, message and fields", () => {
     expect(
       logged({}, (log) =>
-        log.warn("gone", { route: "r", code: "X", hint: "wait", why: "no such host", n: 3, error: new Error("boom") }),
+        log.warn("gone", {
+          route: "r",
+          code: "X",
+          hint: "wait",
+          stack: "Error\n at f",
+          why: "no such host",
+          n: 3,
+          error: new Error("boom"),
+        }),
       ),
-    ).toBe('1970-01-01T00:00:00.000Z WARN  r: gone why="no such host" n=3 error="boom"\n  hint: wait\n');
+    ).toBe(
+      '1970-01-01T00:00:00.000Z WARN  r: gone why="no such host" n=3 error="boom"\n  hint: wait\n  Error\n   at f\n',
+    );
   });
 
   it("can be brief, with a recurring line once per minute", () => {

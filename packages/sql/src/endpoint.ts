@@ -199,7 +199,7 @@ function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCa
     // With concurrent batches, an older value could overwrite a newer one.
     ordered: !replies && (isUpsert(config) || isSequential || overwrites),
     keepsOrder: (overwrites || hidesKey) && !replies ? "changes existing rows" : undefined,
-    ...replayCapabilities(config, context),
+    ...replayCapabilities(config, context, appliesChanges),
     storesPositions,
     load,
     unsafeBufferReuse: true,

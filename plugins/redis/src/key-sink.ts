@@ -44,7 +44,10 @@ export const keySink = batchSink<Config, Client, Write>({
       toRecord(batch, index) {
         const [metadata, payload] = [batch.metadata(index), asBuffer(batch.payload(index))];
         if (payload.length === 0 || /^(?:delete|truncate)$/.test(metadata.get(CHANGE_METADATA.operation) ?? ""))
-          throw reject("it is empty or a delete, and this output does not delete keys", "filter out such messages");
+          throw reject(
+            "it is empty or a delete, and this target does not delete keys",
+            "filter out such messages, and set ttl so that their keys expire",
+          );
         omitted.reportAll(metadata, "a key has only a value");
         const key = keys.resolve(batch, index);
         if (config.hash != null) {

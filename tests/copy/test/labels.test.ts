@@ -70,6 +70,14 @@ it.each([
 });
 
 it.each([
+  ["in.jsonl", "?table=t", "no key, so a crash can repeat rows"],
+  ["in.jsonl", "?table=t&key=id", "key id"],
+  ["postgres-cdc://db/shop?publication=p", "?table=t", "a crash can repeat writes"],
+])("summarizes the guarantee from %s to a table with %s", (from, options, summary) => {
+  expect(shortPlan(from, `sqlite://shop.db${options}`).guarantee).toMatchObject({ summary });
+});
+
+it.each([
   [{ kafka: { url: "broker:9092", topic: "orders" } }, "kafka://broker:9092/orders"],
   [{ sqlx: { url: "postgres://app:p@ss@db/shop", table: "orders" } }, "postgres://db/shop orders"],
   [{ nats: { url: "nats://t0ken@a:4222,nats://t0ken@b:4222", subject: "orders" } }, "nats://a:4222,b:4222/orders"],

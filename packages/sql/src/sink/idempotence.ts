@@ -14,6 +14,11 @@ const NO_KEY: ReplayHazard = {
   remedy: "set key",
 };
 const NO_POSITION_OR_KEY: ReplayHazard = { ...NO_KEY, remedy: "set key, or exactly_once: true" };
+/** Whether the source has a key is known only when it opens. */
+const SOURCE_KEY: ReplayHazard = {
+  reason: "may write a row again after a crash, which is harmless if it has the source's key",
+  summary: "a crash can repeat writes",
+};
 const UNVERIFIED: ReplayHazard = {
   reason: "has an insert_query that is idempotent only if it fills a unique key of the table",
   remedy: "set required_delivery: effectively_once, which verifies that at startup",
@@ -23,6 +28,7 @@ const UNVERIFIED: ReplayHazard = {
 export function replayCapabilities(
   config: SqlxConfig,
   { tables, routeInput }: CheckContext,
+  appliesChanges: boolean,
 ): Pick<OutputCapabilities, "idempotent" | "hazard" | "readOnly"> {
   if (config.lookup_query != null)
     return { idempotent: false, readOnly: isReadOnly(parseStatement(config.lookup_query, "lookup_query")) };
@@ -30,8 +36,11 @@ export function replayCapabilities(
   if (config.exactly_once && routeInput?.positions !== "transient") return { idempotent: { key: ["position"] } };
   if (config.insert_query == null) {
     const couldStorePositions = routeInput?.tracksPositions && routeInput.positions !== "transient";
-    if (config.columns == null || keyNames(config.key).length === 0)
-      return { idempotent: false, hazard: couldStorePositions ? NO_POSITION_OR_KEY : NO_KEY };
+    if (config.columns == null || keyNames(config.key).length === 0) {
+      const hazard = couldStorePositions ? NO_POSITION_OR_KEY : NO_KEY;
+      const usesSourceKey = appliesChanges || routeInput?.rereadsRows;
+      return { idempotent: false, hazard: usesSourceKey ? { ...hazard, ...SOURCE_KEY } : hazard };
+    }
     const key = keyNames(config.key).map((name): MessagePart => `payload:${name}`);
     return { idempotent: { key: [...key, ...templateParts(config.table)], values: ["payload"] } };
   }

@@ -165,7 +165,9 @@ export class DeadLetterWriter implements DeadLetters {
     if (stack) fields["stack"] = this.redact(stack);
 
     const subject = nameMessages(first.location ?? "a message", count);
-    log.warn(this.redact(`sent ${subject} to the dead letters: ${describeError(first.error)}`), fields);
+    // The others may have failed for other reasons.
+    const cause = `${count > 1 ? "; the first failed with" : ""}: ${describeError(first.error)}`;
+    log.warn(this.redact(`sent ${subject} to the dead letters${cause}`), fields);
   }
 }
 
