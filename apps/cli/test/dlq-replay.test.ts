@@ -21,6 +21,10 @@ const FIXED = { edit: { compute: { t: "id * 3" } } };
 const REMOVE = { edit: { remove: "card" } };
 const HASH = { edit: { hash: "card" } };
 const DEDUP = { deduplication: { key: "id" } };
+const FROM_FILE = { filter: "meta.file != null" };
+const SWITCH = {
+  switch: { when: [{ if: FROM_FILE.filter, to: { uri: "out.jsonl", steps: [REMOVE] } }], default: "other.jsonl" },
+};
 const RECORDS = "file:dead.jsonl?format=raw";
 const DLQ = { dlq: { endpoint: "dead.jsonl" } };
 
@@ -154,14 +158,44 @@ const CASES: readonly Case[] = [
   },
   {
     name: "a step before one that reads the source's metadata",
-    before: { steps: [BROKEN, { filter: "meta.file != null" }] },
-    after: { steps: [FIXED, { filter: "meta.file != null" }] },
+    before: { steps: [BROKEN, FROM_FILE] },
+    after: { steps: [FIXED, FROM_FILE] },
+    expected: [{ ...ORDER, t: 6 }],
+  },
+  {
+    name: "a step before a target whose filter reads the source's metadata",
+    before: { steps: [BROKEN], ...under("out.jsonl", FROM_FILE) },
+    after: { steps: [FIXED], ...under("out.jsonl", FROM_FILE) },
+    expected: [{ ...ORDER, t: 6 }],
+  },
+  {
+    name: "a step before a switch that selects a mask by the source's metadata",
+    before: { steps: [BROKEN], to: SWITCH },
+    after: { steps: [FIXED], to: SWITCH },
+    expected: [{ id: 2, q: "three", t: 6 }],
+  },
+  {
+    name: "a step before a new one that reads the source's metadata",
+    before: { steps: [BROKEN] },
+    after: { steps: [FIXED, FROM_FILE] },
     expected: "reads metadata of the source",
   },
   {
+    name: "a step before a new target that reads the source's metadata",
+    before: { steps: [BROKEN] },
+    after: { steps: [FIXED], to: SWITCH },
+    expected: "the target reads metadata of the source",
+  },
+  {
+    name: "a step between a hash and one that a replay cannot run",
+    before: { steps: [HASH, BROKEN, DEDUP] },
+    after: { steps: [HASH, FIXED, DEDUP] },
+    expected: "which a hash cannot",
+  },
+  {
     name: "a step before one that reads the source's metadata, which a record keeps",
-    before: { steps: [BROKEN, { filter: "meta.file != null" }], dead_letter: RECORDS },
-    after: { steps: [FIXED, { filter: "meta.file != null" }], dead_letter: RECORDS },
+    before: { steps: [BROKEN, FROM_FILE], dead_letter: RECORDS },
+    after: { steps: [FIXED, FROM_FILE], dead_letter: RECORDS },
     expected: [{ ...ORDER, t: 6 }],
   },
   {
@@ -347,6 +381,13 @@ it("replays from the command line", async () => {
   configure({ steps: [FIXED, REMOVE] });
   expect(await folder.mqb(["dlq", "replay", "r", "--all"])).toMatchObject({ code: 0 });
   expect(written()).toEqual([{ id: 2, q: "three", t: 6 }]);
+});
+
+it("reports a letter that a filter discards", async () => {
+  await failIn({ steps: [BROKEN] });
+  configure({ steps: [FIXED, { filter: "id > 2" }] });
+  const { stdout } = await folder.mqb(["dlq", "replay", "r", "--all"]);
+  expect(stdout).toBe("replayed 1 dead letter, of which a step discarded 1\n");
 });
 
 describe("in mq-bridge's syntax", () => {

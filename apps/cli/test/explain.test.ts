@@ -57,6 +57,13 @@ describe("mqb explain", () => {
     expect(ticks).toContain("A batch can reach the target before an older one");
   });
 
+  it("names the dlq of a branch", async () => {
+    const branch = "{ uri: b.jsonl, steps: [{ dlq: { endpoint: failed.jsonl } }] }";
+    folder.write("config.yml", `routes: { r: { from: in.jsonl, to: [a.jsonl, ${branch}] } }`);
+    const { stdout } = await folder.mqb(["explain"]);
+    expect(stdout).toContain("The step dlq sends a message to failed.jsonl if b.jsonl rejects it");
+  });
+
   it("shows the address of an endpoint without secrets", async () => {
     folder.write("config.yml", ROUTE.replace("in.jsonl", '"db://u:geheim-1@h/in.jsonl"'));
     const { stdout } = await folder.mqb(["explain"]);
@@ -116,8 +123,8 @@ it.each<[object, RegExp, RegExp]>([
   [{ from: KAFKA, dead_letter: "d.jsonl" }, /d\.jsonl.*10 attempts\. Then it becomes a dead.*one a minute/, /^Nothing/],
   [{ from: KAFKA, dead_letter: "d.jsonl", steps: ["retry"] }, /the retry step\. Then it becomes a dead/, /^Nothing/],
   [{ from: KAFKA, exit_on_empty: true }, /Then the route fails.*limited time/, /^Nothing/],
-  [{ from: SQS, max_attempts: 2 }, /2 attempts\. Then it is nacked, and.*one a minute/, /^Nothing/],
-  [{ from: "amqp://broker?queue=q" }, /Then it is nacked/, /^Nothing/],
+  [{ from: SQS, max_attempts: 2 }, /2 attempts\. Then it is nacked, and.*one a minute/, /a delivery limit/],
+  [{ from: "amqp://broker?queue=q" }, /Then it is nacked/, /a delivery limit/],
   [{ from: "amqp://broker?queue=q", to: `${DATABASE}?table=t&key=id` }, /retried until it succeeds/, /^Nothing/],
   [{ from: "redis://cache?channel=c" }, /JSON, is logged and dropped/, /crashes.*Messages that fail/],
   [

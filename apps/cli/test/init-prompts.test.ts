@@ -71,7 +71,7 @@ it.each([
 it("validates the output together with the input", async () => {
   const parts = "file:parts?name_by=source_position";
   const { code, asked, shown } = await answered(["--name", "r"], ["static:?body=x", parts, "null:"]);
-  expect(shown).toMatch(/needs an input with a replayable position/);
+  expect(shown).toMatch(/needs a source with a replayable position/);
   expect([code, asked]).toEqual([0, [FROM, TO, TO]]);
 });
 

@@ -90,14 +90,14 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `route ${p.route} does not keep dead letters`,
     hint: "add `dead_letter: { file: { path: dead.jsonl } }` to the route",
   }),
-  DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; type: string; reason: string }>({
+  DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; reason: string }>({
     kind: "config",
-    message: (p) => `cannot read the dead letters of route ${p.route} from "${p.type}": ${p.reason}`,
+    message: (p) => `cannot read the dead letters of route ${p.route}: ${p.reason}`,
     hint: "use an endpoint that retains messages, such as a file with the default format, or move them with mqb copy",
   }),
-  DEAD_LETTERS_NEED_PEEK: errorRow<{ route: string; type: string; effect: string }>({
+  DEAD_LETTERS_NEED_PEEK: errorRow<{ route: string; effect: string }>({
     kind: "config",
-    message: (p) => `listing the dead letters of route ${p.route} in "${p.type}" has a side effect: ${p.effect}`,
+    message: (p) => `listing the dead letters of route ${p.route} has a side effect: ${p.effect}`,
     hint: "no letter is lost; to accept that, pass --peek or call dlq_peek",
   }),
   DEAD_LETTERS_BUSY: errorRow<{ route: string; holder: string }>({

@@ -40,7 +40,7 @@ describe("a dry run", () => {
 
   it("rejects an input that would lose messages, also inside another endpoint", async () => {
     const { error } = await dryRun({ input: { sequence: { endpoints: [{ memory: { topic: "t" } }, file()] } } });
-    expect(error).toMatch(/"memory".*without side effects/);
+    expect(error).toMatch(/the memory source.*without side effects/);
   });
 
   it("rejects a middleware that does not declare how it runs read-only", async () => {

@@ -66,10 +66,10 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
 
 /** Rejects an endpoint that does not reply. It would store each request, and so change the data that it should provide. */
 function checkReplies(lookups: readonly ConfiguredLookup[], children: CheckContext["children"]): readonly Diagnostic[] {
-  return children.flatMap(({ path, type, output }) => {
+  return children.flatMap(({ path, output }) => {
     const lookup = lookups.find((item) => pathOf(item) === path);
     if (!lookup || !output || output.replies) return [];
-    return [diagnosticOf([...lookup.at, "from"], errors.NEVER_REPLIES({ path: `lookup.${path}`, type }))];
+    return [diagnosticOf([...lookup.at, "from"], errors.NEVER_REPLIES({ path: `lookup.${path}` }))];
   });
 }
 

@@ -93,7 +93,7 @@ function effects(settings: LookupSettings, { children }: CheckContext): MessageE
           }
         : undefined,
     hazard: writer && {
-      reason: `repeats its request to "${writer.type}", which may change something`,
+      reason: "repeats its request, which may change something",
       remedy: "look up with a read-only query",
     },
   };

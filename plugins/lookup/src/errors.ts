@@ -2,9 +2,9 @@ import { errors as commonErrors, defineErrors, errorRow, type MqbError, type Mqb
 
 /** The errors of this package. They name fields but never include values. */
 export const errors = defineErrors("MQB_LOOKUP", {
-  NEVER_REPLIES: errorRow<{ path: string; type: string }>({
+  NEVER_REPLIES: errorRow<{ path: string }>({
     kind: "config",
-    message: (p) => `${p.path} is "${p.type}", which would store the message instead of looking something up`,
+    message: (p) => `${p.path} would store the message instead of looking something up`,
     hint: "a lookup reads from an HTTP or gRPC service, a SQL or ClickHouse table with `lookup_query`, a MongoDB collection with `find`, a search index with `query`, a Redis `key` or `hash`, or a broker with `request_reply`; copy a file into a SQLite table first",
   }),
   NOT_JSON: errorRow<{ into: string }>({

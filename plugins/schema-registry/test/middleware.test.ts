@@ -132,7 +132,7 @@ describe("encoding", () => {
     await expect(encode(message("true"))).rejects.toThrow(/^permanent.*schema 8/);
     await clock.advance(1000);
     expect(await encode(message("true"))).toEqual(bytes("00000000090201"));
-    await expect(encode("1")).rejects.toThrow(/^permanent.*cannot resolve/);
+    await expect(encode("1")).rejects.toThrow(/^permanent.*needs the metadata key "topic"/);
   });
 });
 

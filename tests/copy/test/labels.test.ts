@@ -55,6 +55,7 @@ it.each([
   ["https://api.example/users?token=hunter2", "https", "https://api.example/users"],
   ["https://chat.example/hooks/x7Kq9mZp2Lw8Rt4v", "https", "https://chat.example/hooks/***"],
   ["meilisearch://search/orders", "meilisearch", "meilisearch://search/orders"],
+  ["elasticsearch://search/orders", "elasticsearch", "elasticsearch://search/orders"],
   ["null:", "null", "null"],
 ])("names the target %s", (to, scheme, label) => {
   expect(shortPlan("in.jsonl", to).output).toMatchObject({ scheme, label });
@@ -72,7 +73,7 @@ it.each([
 it.each([
   ["in.jsonl", "?table=t", "no key, so a crash can repeat rows"],
   ["in.jsonl", "?table=t&key=id", "key id"],
-  ["postgres-cdc://db/shop?publication=p", "?table=t", "a crash can repeat writes"],
+  ["postgres-cdc://app@db/shop?publication=p", "?table=t", "a crash can repeat writes"],
 ])("summarizes the guarantee from %s to a table with %s", (from, options, summary) => {
   expect(shortPlan(from, `sqlite://shop.db${options}`).guarantee).toMatchObject({ summary });
 });

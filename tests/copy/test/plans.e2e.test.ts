@@ -70,10 +70,9 @@ it.each(["sqlite", "sqlite_db"])("gives a connector with another name the plans 
 
     const expected = await plan(SOURCES[source]!, TARGETS[target]!, MODES[mode]);
     const actual = await plan(uriOf(SOURCES, source), uriOf(TARGETS, target), MODES[mode]);
-    expect(
-      actual.map((line) => line.replaceAll("acme", "sqlx")),
-      `${source} to ${target}`,
-    ).toEqual(expected);
+    // A plan names an endpoint by its type, and an error by its scheme.
+    const renamed = actual.map((line) => line.replaceAll("acme", line.startsWith("error:") ? "sqlite" : "sqlx"));
+    expect(renamed, `${source} to ${target}`).toEqual(expected);
   }
 });
 

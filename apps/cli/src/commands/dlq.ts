@@ -95,8 +95,10 @@ export const dlqReplay = defineCommand<
     const input = { route, to, ...selectionOf(ids, options) };
     const edit = payloadFile !== undefined && (await readPayload(resolve(runtime.cwd, payloadFile)));
     const result = await host.execute(operations.dlqReplay, { ...input, ...edit }, { signal: runtime.stop });
-    output.print(result, ({ replayed, failed, errors }) => [
-      `replayed ${plural(replayed, "dead letter")}${failed > 0 ? `; ${failed} failed again` : ""}`,
+    output.print(result, ({ replayed, filtered, failed, errors }) => [
+      `replayed ${plural(replayed, "dead letter")}` +
+        (filtered > 0 ? `, of which a step discarded ${filtered}` : "") +
+        (failed > 0 ? `; ${failed} failed again` : ""),
       ...indent(errors.map(({ id, error }) => `${id}: ${oneLine(error)}`)),
     ]);
     if (result.missing.length > 0) throw hostErrors.NO_DEAD_LETTER({ route, ids: result.missing });

@@ -4,10 +4,10 @@ import { decodeErrorReply, receivedError } from "../errors/reply-error.ts";
 import { withSend } from "./ordering.ts";
 
 /** Turns the error replies that a sink returns into failures, so that no caller takes one for data. */
-export function withErrorReplies(inner: Publisher, type: string): Publisher {
+export function withErrorReplies(inner: Publisher, label: string): Publisher {
   const convert = (outcome: Outcome): Outcome => {
     const errorReply = outcome?.type === "replied" && decodeErrorReply(outcome.message);
-    return errorReply ? failed(receivedError(errorReply, `the output "${type}"`)) : outcome;
+    return errorReply ? failed(receivedError(errorReply, label)) : outcome;
   };
 
   return withSend(inner, async (batch, signal) => {

@@ -195,12 +195,12 @@ export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope
 
   // The result of a query is data, even if it is a stored error reply.
   if (ownCapabilities.replies && !ownCapabilities.readOnly && !definition.structural)
-    sink = withErrorReplies(sink, resolved.type);
+    sink = withErrorReplies(sink, resolved.label);
 
   // A sink that makes concurrent requests would repeat those that were in flight, and gain no order by it.
   const followsKeyOrder = scope.hasKeyOrder && !scope.pacer?.hasStep(transportContext.path);
   if (scope.keepsOrder && !definition.structural && (followsKeyOrder || overwrites(ownCapabilities)))
-    sink = withoutOvertaking(sink, resolved.type);
+    sink = withoutOvertaking(sink, resolved.label);
 
   // A nested sink's reply can be sent on to another sink. A remote system chose its metadata, so mark it, or that sink
   // would obey it as configuration.

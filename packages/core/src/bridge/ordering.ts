@@ -32,13 +32,13 @@ export function serialized(inner: Publisher): Publisher {
  * A bulk write may continue after one of its records has failed. The retry of that record would then overwrite a newer value,
  * so the records after it are reported as not written, and are written again after it.
  */
-export function withoutOvertaking(inner: Publisher, type: string): Publisher {
+export function withoutOvertaking(inner: Publisher, label: string): Publisher {
   return withSend(inner, async (batch, signal) => {
     const outcomes = await inner.send(batch, signal);
     const first = outcomes?.findIndex(isUnfinished) ?? -1;
     if (first < 0) return outcomes;
 
-    const reason = `to be written to "${type}" again, because an earlier message failed`;
+    const reason = `to be written to ${label} again, because an earlier message failed`;
     const overtaking = failed(new MqbError("MQB_NOT_ATTEMPTED", "connection", reason));
     return outcomes?.map((outcome, index) => (index > first && outcome.type !== "failed" ? overtaking : outcome));
   });

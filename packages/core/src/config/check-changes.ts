@@ -62,7 +62,7 @@ function checkOutput(output: ResolvedEndpoint, received: Derived, problems: Prob
       level: "warning",
       code: CODE,
       path: [],
-      message: `"${output.type}" routes change events by their columns, but a delete has only the key, so it may not reach the output that has its row`,
+      message: `"${output.scheme}" routes change events by their columns, but a delete has only the key, so it may not reach the target that has its row`,
       hint: "use a fanout with a filter on each output, or route by a key column or by mqb.change.table",
     });
   for (const child of nested) checkOutput(child, derived, problems);

@@ -19,7 +19,7 @@ export function checkDeadLetter(input: ResolvedEndpoint, deadLetter: ResolvedEnd
   }
 
   for (const endpoint of receivers(deadLetter)) {
-    const { type, path, output, definition, middlewares } = endpoint;
+    const { scheme, path, output, definition, middlewares } = endpoint;
     for (const { name, effects, path: at } of middlewares) {
       if (effects?.selectsBy) problems.at(...at).error(CODE, `"${name}" would discard dead letters`, "remove it");
     }
@@ -28,13 +28,13 @@ export function checkDeadLetter(input: ResolvedEndpoint, deadLetter: ResolvedEnd
     const key = output?.idempotent ? output.idempotent.key : [];
     const setting = output?.load?.setting ?? output?.requiresPositions;
     if (output?.readOnly || (definition.structural && output?.replies)) {
-      problems.at(...path).error(CODE, `"${type}" does not store dead letters`, USE_STORAGE);
+      problems.at(...path).error(CODE, `"${scheme}" does not store dead letters`, USE_STORAGE);
     } else if (setting !== undefined) {
       problems.at(...path).error(CODE, `${setting} cannot store single dead letters`, "remove that setting");
     } else if (key.some((part) => part.startsWith("payload"))) {
-      problems.at(...path).error(CODE, `"${type}" would keep only one dead letter per key`, "remove its key");
+      problems.at(...path).error(CODE, `"${scheme}" would keep only one dead letter per key`, "remove its key");
     } else if (!output?.confirms) {
-      const message = `"${type}" does not confirm its writes, so a dead letter can be lost`;
+      const message = `"${scheme}" does not confirm its writes, so a dead letter can be lost`;
       problems.add({ level: "warning", code: CODE, path, message, hint: USE_STORAGE });
     }
   }

@@ -108,17 +108,17 @@ function planOf(
   if (deadLetter) checkDeadLetter(input, deadLetter, problems);
   const endpoints = deadLetter ? [input, output, deadLetter] : [input, output];
   for (const warning of endpoints.flatMap((one) => endpointWarnings(one, options.concurrency))) problems.add(warning);
-  if (schedule) checkScheduledInput(input.type, input.input, problems);
+  if (schedule) checkScheduledInput(input.scheme, input.input, problems);
   checkPositions(input, output, problems.at("output"));
   checkChanges(input, output, problems);
   const sinks: ReachedSink[] = [];
-  const checkReferences = checkMetadataReferences(input.type, problems);
+  const checkReferences = checkMetadataReferences(input.scheme, problems);
   const received = followMessages({ input, output }, written && handlerStage(written), (component, flow, isSink) => {
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
   });
   const keyTemplate = typeof written?.key === "string" ? written.key : "";
-  checkKeyReferences(keyTemplate, input.type, received, problems.at("handler", "key"));
+  checkKeyReferences(keyTemplate, input.scheme, received, problems.at("handler", "key"));
   const storedPositions = checkStoredPositions(input, output, sinks, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
@@ -173,6 +173,6 @@ function resolveOutput(raw: unknown, scope: ResolveScope, problems: Problems): R
 function checkPositions(input: ResolvedInput, output: ResolvedOutput, problems: Problems): void {
   const setting = output.output.requiresPositions;
   if (setting === undefined || input.input.positions !== "none") return;
-  const message = `${setting} of "${output.type}" needs an input with a replayable position, which "${input.type}" does not have`;
+  const message = `${setting} of "${output.scheme}" needs a source with a replayable position, which "${input.scheme}" does not have`;
   problems.error("MQB_CONFIG_NO_POSITION", message, "remove that setting, or use an input with positions");
 }

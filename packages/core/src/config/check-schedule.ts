@@ -50,13 +50,13 @@ export function checkSchedule(
 }
 
 /** Warns about an input that does not keep the messages that arrive between two runs. */
-export function checkScheduledInput(type: string, input: InputCapabilities, problems: Problems): void {
+export function checkScheduledInput(scheme: string, input: InputCapabilities, problems: Problems): void {
   if (!input.listener && (input.bounded || input.redelivery !== "none")) return;
   problems.add({
     level: "warning",
     code: "MQB_CONFIG_SCHEDULE_INPUT",
     path: ["schedule"],
-    message: `the input "${type}" receives nothing between two runs, because it has no backlog`,
+    message: `the ${scheme} source receives nothing between two runs, because it has no backlog`,
     hint: "remove the schedule, or read from a queue, stream, table or file",
   });
 }

@@ -51,9 +51,12 @@ function schemesOf(type: string, { plugins }: Registry): string[] {
 }
 
 /** Builds a label from the conventional options. See `EndpointDefinition.label`. */
-function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>, nameField = "table"): string {
+function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>, nameField = ""): string {
   const text = (name: string) => (typeof options[name] === "string" ? options[name] : undefined);
-  const [url, path, name] = [text("url"), text("path") ?? text("database"), text(nameField)];
+  const url = text("url");
+  const path = text("path") ?? text("database");
+  const table = text("table");
+  const name = table ?? text(nameField) ?? text("index") ?? text("collection");
   if (url === undefined) return path === undefined ? scheme : `${scheme}:${path}`;
 
   const { host, pathname } = splitUrl(url);
@@ -61,8 +64,8 @@ function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>
   const address = displayUrl({ protocol: `${scheme}:`, host, pathname: location });
   if (name === undefined) return address;
 
-  // A topic is the path of its URI. A table or collection is an option, so it stands apart.
-  return location === "" && nameField !== "table" ? `${address}/${name}` : `${address} ${name}`;
+  // A topic or an index is the path of its URI. A table is an option, so it stands apart.
+  return location === "" && table === undefined ? `${address}/${name}` : `${address} ${name}`;
 }
 
 /** Drops the scheme, credentials and query. `URL` cannot parse lists of servers, or an address without a scheme. */

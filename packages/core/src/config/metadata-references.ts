@@ -25,7 +25,8 @@ export function referencesSourceMetadata({
 /** Returns a visitor that reports each destination or key that needs metadata which no message can have. */
 export function checkMetadataReferences(input: string, problems: Problems): FlowVisitor {
   return (component, flow, isSink) => {
-    const [name, at] = "type" in component ? [component.type, component.configPath] : [component.name, component.path];
+    const [name, at] =
+      "type" in component ? [component.scheme, component.configPath] : [component.name, component.path];
     for (const [key, path] of missingKeys(component, flow, isSink))
       reportMissing(`"${name}"`, key, { input, flow }, problems.at(...at, ...path));
   };
@@ -40,7 +41,7 @@ export function checkKeyReferences(template: string, input: string, flow: Messag
 }
 
 function reportMissing(subject: string, key: string, from: { input: string; flow: MessageFlow }, problems: Problems) {
-  const message = `${subject} needs the metadata "${key}", which neither the input "${from.input}" nor an earlier middleware sets`;
+  const message = `${subject} needs the metadata "${key}", which neither the ${from.input} source nor an earlier step sets`;
   problems.error("MQB_CONFIG_NO_METADATA", message, hintFor(key, from.flow));
 }
 
@@ -75,7 +76,7 @@ function hintFor(key: string, flow: MessageFlow): string {
   const similar = nearest(key, available) ?? available.find(hasSameStem);
   if (similar !== undefined) return `did you mean "${similar}"?`;
   if (!key.startsWith(SOURCE_PREFIX))
-    return `write \${payload:${key}} for a field of the payload, or set the key with the edit middleware; ${order}`;
+    return `write \${payload:${key}} for a field of the payload, or set the key with the edit step; ${order}`;
   const sourceKeys = available.filter((one) => one.startsWith(SOURCE_PREFIX));
   return sourceKeys.length > 0 ? `use one of ${sourceKeys.join(", ")}` : "use a field of the payload";
 }

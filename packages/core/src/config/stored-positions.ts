@@ -36,7 +36,7 @@ export function checkStoredPositions(
     const loss = flow ? (flow.positionLoss ?? (acksLate ? undefined : EARLY_ACK)) : OFF_ROUTE;
     if (flow) losses.push(loss);
     if (!loss || stores.requiredBy === undefined) continue;
-    const message = `${stores.requiredBy} of "${endpoint.type}" needs the source position of each message, but ${loss.reason}`;
+    const message = `${stores.requiredBy} of "${endpoint.scheme}" needs the source position of each message, but ${loss.reason}`;
     problems.at(...endpoint.configPath).error("MQB_CONFIG_NO_POSITION", message, loss.remedy);
   }
   const isRequired = sinks.some(({ endpoint }) => endpoint.output!.storesPositions?.requiredBy !== undefined);

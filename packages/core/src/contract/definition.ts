@@ -122,7 +122,8 @@ export interface EndpointDefinition<C = unknown> {
   readonly nameField?: string;
   /**
    * Returns how logs and `mqb explain` name the endpoint, such as `sqs://orders`. It must not contain secrets.
-   * Default: the option `url` without its credentials and query, then `path` or `database`, then `nameField` or `table`.
+   * Default: the option `url` without its credentials and query, then `path` or `database`, and then `table`, `nameField`,
+   * `index` or `collection`.
    */
   label?(config: C, side: Side): string;
   /** The source. Without it, using the endpoint as an input is a configuration error. */

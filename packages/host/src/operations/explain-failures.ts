@@ -1,18 +1,19 @@
 // Puts the failure table of docs/routes/failures.md into words for one route. Core's `decide` implements that table.
 
-import type { RoutePlan } from "@mqb/core";
+import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 
 /** Says what becomes of an invalid message, of one that fails transiently, and of one during an outage. */
 export function explainFailures(plan: RoutePlan): string[] {
   return [
-    ...dlqSteps(plan),
+    ...dlqSteps(plan.output),
     `An invalid message, such as malformed JSON, ${afterInvalid(plan)}.`,
     ...(plan.delivery.retries && !plan.responds ? withRetries(plan) : withoutRetries(plan)),
   ];
 }
 
 /** Lists the messages that can fail to reach the target and are not kept anywhere. */
-export function explainLosses({ input, output, delivery, responds }: RoutePlan): string[] {
+export function explainLosses(plan: RoutePlan): string[] {
+  const { input, output, delivery, responds } = plan;
   const { afterNack, hasDeadLetter, onInvalid, losesAtStop } = delivery;
   const losses: string[] = [];
 
@@ -21,11 +22,13 @@ export function explainLosses({ input, output, delivery, responds }: RoutePlan):
   if (!output.output.confirms) losses.push("Messages that the target loses, because it does not confirm writes.");
 
   if (!hasDeadLetter && !responds) {
-    const hasDlq = output.middlewares.some(({ definition }) => definition.deadLetters);
-    const exception = hasDlq ? ", except those that dlq takes" : "";
+    const exception = dlqSteps(output).length > 0 ? ", except those that dlq takes" : "";
 
     if (afterNack === "lost") losses.push(`Messages that fail${exception}. Set dead_letter to keep them.`);
     else if (onInvalid !== "fail") losses.push(`Invalid messages${exception}. Set dead_letter to keep them.`);
+
+    if (!delivery.givesUp && (delivery.afterLastAttempt === "nack" || mayBeQueue(plan)))
+      losses.push("Messages that keep failing, if the broker has a delivery limit but no dead-letter queue.");
   }
 
   return losses.length > 0 ? losses : ["Nothing, except messages that a step is configured to discard."];
@@ -77,23 +80,28 @@ function withRetries(plan: RoutePlan): string[] {
 }
 
 /** What becomes of a message after its last attempt, or `undefined` if the route keeps retrying it. */
-function afterAttempts({ delivery, input, order }: RoutePlan): string | undefined {
+function afterAttempts(plan: RoutePlan): string | undefined {
+  const { delivery } = plan;
   if (delivery.hasDeadLetter) return "it becomes a dead letter";
   if (delivery.afterLastAttempt === "drop") return "it is logged and dropped";
   if (delivery.givesUp) return "the route fails, and the message is not acknowledged";
   if (delivery.afterLastAttempt === "nack") return "it is nacked, and the source delivers it again";
-
-  // Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does.
-  const mayBeQueue = order.scope === "none" && input.hints.scaling === "shared" && input.input.positions === "none";
-  return mayBeQueue ? "it is nacked if the source is a queue, and otherwise retried" : undefined;
+  return mayBeQueue(plan) ? "it is nacked if the source is a queue, and otherwise retried" : undefined;
 }
 
-function dlqSteps({ output }: RoutePlan): string[] {
-  return output.middlewares
-    .filter(({ definition }) => definition.deadLetters)
-    .flatMap(({ name, children }) => children.map(({ label }) => ({ name, label })))
-    .map(
-      ({ name, label }) =>
-        `The step ${name} sends a message to ${label} if the target rejects it, or if a retry step gives up on it. The following applies to other failures.`,
-    );
+/** Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does. */
+function mayBeQueue({ input, order }: RoutePlan): boolean {
+  return order.scope === "none" && input.hints.scaling === "shared" && input.input.positions === "none";
+}
+
+/** Describes the `dlq` steps of a target and of its branches. */
+function dlqSteps({ label, middlewares, children }: ResolvedEndpoint): string[] {
+  const stores = middlewares.filter(({ definition }) => definition.deadLetters).flatMap((step) => step.children);
+  const own = stores.map(
+    (store) =>
+      `The step dlq sends a message to ${store.label} if ${label} rejects it, or if a retry step gives up on it. The following applies to other failures.`,
+  );
+
+  const branches = children.filter((child) => !middlewares.some((step) => step.children.includes(child)));
+  return [...own, ...branches.flatMap(dlqSteps)];
 }

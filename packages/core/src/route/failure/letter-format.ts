@@ -18,6 +18,8 @@ export const DEAD_LETTER = {
   attempts: "mqb.dlq.attempts",
   /** The `mqb.src.*` metadata without its prefix, such as `kafka_partition=0 kafka_offset=7`, or else its location. */
   position: "mqb.dlq.position",
+  /** The `mqb.src.*` metadata as a URL query. Most targets omit those keys, but steps and targets may need them in a replay. */
+  source: "mqb.dlq.source",
   /** The keys whose values the sender chose, separated by spaces, so that a replay does not take them for configured. */
   received: "mqb.dlq.received",
   /** The `RouteStep` in which it failed. */
@@ -56,8 +58,11 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
   // A target that ignores the case of headers could let a sender's `MQB.DLQ.STEP` replace the real one.
   const lookalikes = [...original.keys()].filter((key) => /^mqb\.dlq\./i.test(key) && key !== DEAD_LETTER.redacted);
 
+  const cleaned = origin.keepsCredentials ? {} : withoutCredentials(original);
+  const ofSource = Object.entries({ ...Object.fromEntries(original), ...cleaned }).filter(isSourceEntry);
+
   const metadata = {
-    ...(!origin.keepsCredentials && withoutCredentials(original)),
+    ...cleaned,
     ...Object.fromEntries(lookalikes.map((key) => [key, undefined])),
     [DEAD_LETTER.error]: origin.redact(failureText(error)),
     [DEAD_LETTER.route]: origin.route,
@@ -65,6 +70,7 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
     [DEAD_LETTER.code]: rootCode(error),
     [DEAD_LETTER.attempts]: String(attempts),
     [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : location && origin.redact(location),
+    [DEAD_LETTER.source]: ofSource.length > 0 ? new URLSearchParams(ofSource).toString() : undefined,
     [DEAD_LETTER.received]: received.length > 0 ? received.join(" ") : undefined,
     [DEAD_LETTER.step]: origin.step,
     // The first word keeps the value from being empty, because some stores omit an empty header.
@@ -74,6 +80,16 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
     [DEAD_LETTER.output]: origin.output,
   };
   return message.with({ metadata });
+}
+
+function isSourceEntry(entry: [string, string | undefined]): entry is [string, string] {
+  const [key, value] = entry;
+  return value !== undefined && key.startsWith(SOURCE_PREFIX) && !key.startsWith(RECEIVED_PREFIX);
+}
+
+/** Reads the source's metadata that {@link toLetter} has recorded. */
+export function sourceMetadataOf(metadata: Metadata): [key: string, value: string][] {
+  return [...new URLSearchParams(metadata.get(DEAD_LETTER.source))].filter(isSourceEntry);
 }
 
 /** Reads the progress that {@link toLetter} has recorded. */

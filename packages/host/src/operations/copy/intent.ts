@@ -49,11 +49,11 @@ export function checkIntent({ input, load }: RoutePlan, source: CopySource | und
 
   const { advances, redelivery } = input.input!;
   const reject = (flag: string, reason: string, hint: string): never => {
-    throw hostErrors.COPY_FLAG({ flag, source: input.type, reason }, { hint });
+    throw hostErrors.COPY_FLAG({ flag, source: input.scheme, reason }, { hint });
   };
   if (options.last !== undefined && !source?.honorsLast) {
     const first = advances ? "" : "--limit N reads the first N messages; ";
-    reject("--last", "it cannot start near its end", `${first}see \`mqb describe ${input.type}\``);
+    reject("--last", "it cannot start near its end", `${first}see \`mqb describe ${input.scheme}\``);
   }
   if (options.last !== undefined && source?.honorsLast === "scan" && options.drain === false)
     reject("--last with --follow", "the last messages are known only at its end", "omit one of the two flags");

@@ -166,7 +166,7 @@ function lossWarnings({ input, output }: RoutePlan): string[] {
     (topic) => `the memory topic "${topic}" has no reader, so its rows are lost when this process exits`,
   );
   if (output.type === "response" && input.input?.replies === false)
-    warnings.push(`the source "${input.type}" does not support replies: everything sent to "response:" is dropped`);
+    warnings.push(`the ${input.scheme} source does not support replies: everything sent to "response:" is dropped`);
   return warnings;
 }
 

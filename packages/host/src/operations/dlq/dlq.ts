@@ -61,6 +61,7 @@ export const dlqReplay = defineOperation({
     .refine(({ payload, ids }) => payload === undefined || ids?.length === 1, "a payload requires exactly one id"),
   output: z.object({
     replayed: z.number(),
+    filtered: z.number().describe("Those of `replayed` that a step has discarded"),
     failed: z.number(),
     errors: z.array(z.object({ id: verbatim(z.string()), error: z.string() })).describe("The first 100 failures"),
     missing: missingSchema,

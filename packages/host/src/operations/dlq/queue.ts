@@ -125,7 +125,7 @@ export abstract class DeadLetterQueue {
     if (index.size <= this.maxIds) return;
     const reason = `the ids of more than ${Math.floor(this.maxIds)} letters do not fit in the memory of this process`;
     const hint = "run mqb dlq with a larger heap, such as NODE_OPTIONS=--max-old-space-size=4096";
-    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route: this.route, type: this.type, reason }, { hint });
+    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route: this.route, reason }, { hint });
   }
 
   protected async *read(
@@ -285,8 +285,8 @@ class LetterQueue extends DeadLetterQueue {
   }
 
   async *pending(): AsyncGenerator<Letter[]> {
-    const { route, type, queue } = this;
-    if (!this.access.writer) throw hostErrors.DEAD_LETTERS_NEED_PEEK({ route, type, effect: queue.effect });
+    const { route, queue } = this;
+    if (!this.access.writer) throw hostErrors.DEAD_LETTERS_NEED_PEEK({ route, effect: queue.effect });
     const lock = await this.lock("", QUEUE_LOCK_WAIT_MS);
     try {
       const identify = this.identifier();
@@ -366,7 +366,7 @@ export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
 function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: string, access: Access): DeadLetterQueue {
   const { type, definition, config } = storageOf(configured, route);
   const store = definition.commands?.deadLetterStore?.(config, "") ?? "reading could consume or lose them";
-  if (typeof store === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: store });
+  if (typeof store === "string") throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, reason: store });
   if ("take" in store) return new LetterQueue(access, route, type, store);
   if (store.payloadOnly && !hasRecords) {
     const hint =
@@ -374,7 +374,7 @@ function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: strin
         ? "use a new table with columns: auto"
         : "set as_record: true in the dlq, and use a new table or file";
     const reason = "it stores only their payloads, without the route and the error";
-    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason }, { hint });
+    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, reason }, { hint });
   }
   return new LetterLog(
     access,
@@ -387,10 +387,9 @@ function queueOf(configured: ResolvedEndpoint, hasRecords: boolean, route: strin
 
 /** Follows wrappers, such as a reference, to the endpoint that stores the letters unchanged. */
 function storageOf(endpoint: ResolvedEndpoint, route: string): ResolvedEndpoint {
-  const { type, definition, middlewares, children } = endpoint;
+  const { definition, middlewares, children } = endpoint;
   const changing = middlewares.find((one) => !one.definition.preservesPayload);
-  if (changing)
-    throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, type, reason: `the ${changing.name} middleware changes them` });
+  if (changing) throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, reason: `the ${changing.name} step changes them` });
   const nested = children.filter((child) => !middlewares.some((one) => one.children.includes(child)));
   return definition.preservesPayload && nested.length === 1 ? storageOf(nested[0]!, route) : endpoint;
 }

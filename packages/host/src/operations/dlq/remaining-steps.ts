@@ -1,5 +1,5 @@
 import { formatPath, type ResolvedMiddleware, type RoutePlan } from "@mqb/core";
-import { type Metadata, SOURCE_PREFIX } from "@mqb/core/plugin";
+import type { Metadata } from "@mqb/core/plugin";
 import {
   HANDLER,
   type PlannedStep,
@@ -11,7 +11,7 @@ import {
 import { DEAD_LETTER } from "@mqb/sdk/commands";
 import { type Capture, ROUTE_CAPTURE } from "./queue.ts";
 
-const COPY_BACK = "copy it back to the source instead";
+const NO_SOURCE_METADATA = "reads metadata of the source that was not stored with it";
 
 /** The part of a route that a letter must pass before it enters a target. */
 export interface RemainingSteps {
@@ -39,7 +39,7 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
     // mq-bridge records nothing. It has only the `dlq` of a target, and no step that masks fields.
     const isOfMqBridge = !isOfRoute && !metadata.has(DEAD_LETTER.step);
     if (isOfMqBridge && !steps.some(conceals)) return { middlewares: [], callsHandler: false };
-    return `it failed in the source, or does not record the steps that it has passed; ${COPY_BACK}`;
+    return `it failed in the source, or does not record the steps that it has passed; ${copyBack(0)}`;
   }
 
   const changed = progress.passed.findIndex((id, index) => !steps[index] || stepId(plan.name, steps[index]) !== id);
@@ -47,13 +47,21 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
     const detail = steps[changed] ? `, starting at ${nameOf(steps[changed])}` : "";
     return `the steps that it has already passed have changed${detail}; restore them for the replay, and put new steps after them`;
   }
+
+  const remedy = copyBack(progress.passed.length);
   if (progress.awaitsHandler && !plan.handler)
-    return `it has not passed the route's handler, which is not in this configuration; ${COPY_BACK}`;
+    return `it has not passed the route's handler, which is not in this configuration; ${remedy}`;
+
+  // A source adds its metadata only if the route needs it, so it is missing if the need is newer than the letter.
+  // A filter would then discard the letter, an edit would write null, and a switch would choose another branch.
+  const hasSourceMetadata = metadata.has(DEAD_LETTER.source);
+  if (!hasSourceMetadata && referencesSourceMetadata(capture.below))
+    return `the target ${NO_SOURCE_METADATA}; ${remedy}`;
 
   const remaining = steps.slice(progress.passed.length);
   for (const step of remaining) {
-    const obstacle = obstacleOf(step, metadata, isOfRoute);
-    if (obstacle) return `it has not passed ${nameOf(step)}, which ${obstacle}; ${COPY_BACK}`;
+    const obstacle = obstacleOf(step, hasSourceMetadata, isOfRoute);
+    if (obstacle) return `it has not passed ${nameOf(step)}, which ${obstacle}; ${remedy}`;
   }
   return {
     middlewares: remaining.flatMap((step) => (step.kind === "middleware" ? [step.middleware] : [])),
@@ -61,8 +69,13 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
   };
 }
 
+function copyBack(passedSteps: number): string {
+  const warning = passedSteps > 0 ? ", if the steps that it has already passed can run twice, which a hash cannot" : "";
+  return `copy it back to the source instead${warning}`;
+}
+
 /** Why a replay cannot apply a step. It runs each one as a step of the target. */
-function obstacleOf(step: PlannedStep, metadata: Metadata, isOfRoute: boolean): string | undefined {
+function obstacleOf(step: PlannedStep, hasSourceMetadata: boolean, isOfRoute: boolean): string | undefined {
   const sourceOnly = "can run only as messages are read";
   if (step.kind === "branches") return sourceOnly;
   if (step.kind === "handler") return isOfRoute ? undefined : "the letter of a dlq cannot reach";
@@ -71,10 +84,7 @@ function obstacleOf(step: PlannedStep, metadata: Metadata, isOfRoute: boolean): 
   const { definition, config, children } = step.middleware;
   if (step.side === "input" && (!definition.output || definition.commands?.role === "codec")) return sourceOnly;
 
-  // Most stores omit this metadata. A filter would then discard the letter, and an edit would write null.
-  const hasSourceMetadata = [...metadata.keys()].some((key) => key.startsWith(SOURCE_PREFIX));
-  if (!hasSourceMetadata && referencesSourceMetadata({ config, children, middlewares: [] }))
-    return "reads metadata of the source that was not stored with it";
+  if (!hasSourceMetadata && referencesSourceMetadata({ config, children, middlewares: [] })) return NO_SOURCE_METADATA;
   return undefined;
 }
 

@@ -15,7 +15,7 @@ import {
   RECEIVED_PREFIX,
   SENDER_PREFIX,
 } from "@mqb/core/plugin";
-import { HANDLER } from "@mqb/core/unstable";
+import { HANDLER, sourceMetadataOf } from "@mqb/core/unstable";
 import { DEAD_LETTER, outputDigest } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
 import { type Capture, type DeadLetterQueue, type Letter, ROUTE_CAPTURE, type Settler } from "./queue.ts";
@@ -40,7 +40,7 @@ function restore(letter: Message): Message {
           ] as const);
     return [...renamed, [RECEIVED_PREFIX + key, value] as const];
   });
-  return letter.with({ metadata: [...WITHOUT_FAILURE, ...marks] });
+  return letter.with({ metadata: [...WITHOUT_FAILURE, ...sourceMetadataOf(metadata), ...marks] });
 }
 
 export interface ReplayTarget {
@@ -62,7 +62,7 @@ interface Itinerary extends RemainingSteps {
 
 /** Sends dead letters on from where they have failed. A letter is removed only after the target has accepted it. */
 export class Replay {
-  readonly result = { replayed: 0, failed: 0, errors: [] as { id: string; error: string }[] };
+  readonly result = { replayed: 0, filtered: 0, failed: 0, errors: [] as { id: string; error: string }[] };
   private readonly target: ReplayTarget;
   private readonly signal: AbortSignal;
   /** The outputs that this replay opened itself, by capture path. */
@@ -90,6 +90,7 @@ export class Replay {
             continue;
           }
 
+          // The remaining steps are always the last ones before the capture, so their number identifies them.
           const key = `${itinerary.capture.path} ${itinerary.middlewares.length} ${itinerary.callsHandler}`;
           const group = groups.get(key) ?? { itinerary, letters: [] };
           groups.set(key, group);
@@ -103,7 +104,7 @@ export class Replay {
     } catch (error) {
       if (!this.signal.aborted || error !== this.signal.reason) throw error;
       const reason = `the replay was interrupted after ${this.result.replayed} were replayed, and the others remain`;
-      throw hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason });
+      throw this.refusal(reason);
     } finally {
       const closing = [...this.opened.values()].map(async (sink) => await sink.close());
       this.opened.clear();
@@ -155,37 +156,23 @@ export class Replay {
       // An inner dead-letter middleware has written a new letter, which replaces this one.
       if (outcome?.type === "dead_lettered") this.fail(letter, "it was dead-lettered again");
       else this.result.replayed += 1;
+      if (outcome?.type === "filtered") this.result.filtered += 1;
     }
     await remove(settled);
     if (outputError === undefined) return skipped;
-    const reason = `the output failed after ${this.result.replayed} were replayed, and the others remain`;
+    const reason = `the target failed after ${this.result.replayed} were replayed, and the others remain`;
     throw hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason }, { cause: outputError });
   }
 
   private async send(batch: MessageBatch, itinerary: Itinerary): Promise<readonly Outcome[] | undefined> {
     const { middlewares, callsHandler, capture } = itinerary;
-    const { path, below } = capture;
-    const { plan, bridge, route } = this.target;
-    const reject = (reason: string) => hostErrors.CANNOT_REPLAY({ route: plan.name, reason });
+    const { plan, bridge } = this.target;
+    this.checkAcceptsLetters(capture);
 
-    // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
-    const setting = below.output!.requiresPositions;
-    if (setting !== undefined) throw reject(`${setting} accepts messages only in source order`);
-    const { load } = below.output!;
-    if (load) throw reject(`${load.setting} writes only whole inputs; correct the input, and run the load again`);
-
-    // A running route shares its target and its handler, because they may be exclusive or limit their concurrency.
-    const isOpen = this.opened.has(path);
-    const shared = isOpen ? undefined : route?.reentry(callsHandler ? HANDLER : path);
-    const isBetweenConnections = route && !route.hasEnded && route.state !== "running" && route.state !== "scheduled";
-    if (!isOpen && !shared && isBetweenConnections) throw reject(`its state is ${route.state}`);
-
+    const shared = this.sharedTarget(itinerary);
     const sink = shared ?? (await this.openTarget(capture));
-    const steps = await bridge.openSteps(
-      plan,
-      { middlewares, callsHandler: callsHandler && !shared, target: below },
-      sink,
-    );
+    const remaining = { middlewares, callsHandler: callsHandler && !shared, target: capture.below };
+    const steps = await bridge.openSteps(plan, remaining, sink);
     try {
       const outcomes = await trySend(steps, batch, this.signal);
       // A step must store its state before the letters are removed.
@@ -194,6 +181,33 @@ export class Replay {
     } finally {
       await steps.close();
     }
+  }
+
+  private checkAcceptsLetters({ below }: Capture): void {
+    // Such a sink would skip the letters as duplicates, or overwrite data, because it has passed their positions.
+    const setting = below.output!.requiresPositions;
+    if (setting !== undefined) throw this.refusal(`${setting} accepts messages only in source order`);
+    const { load } = below.output!;
+    if (load)
+      throw this.refusal(`${load.setting} writes only a whole source; correct the source, and run the load again`);
+  }
+
+  /**
+   * Returns the open target of a route that runs in this process, behind its handler if the letters need that. They are
+   * shared, because they may be exclusive or limit their concurrency.
+   */
+  private sharedTarget({ callsHandler, capture: { path } }: Itinerary): Pick<Publisher, "send"> | undefined {
+    const { route } = this.target;
+    if (!route || route.hasEnded || this.opened.has(path)) return undefined;
+
+    const shared = route.reentry(callsHandler ? HANDLER : path);
+    const isBetweenConnections = route.state !== "running" && route.state !== "scheduled";
+    if (!shared && isBetweenConnections) throw this.refusal(`its state is ${route.state}`);
+    return shared;
+  }
+
+  private refusal(reason: string): Error {
+    return hostErrors.CANNOT_REPLAY({ route: this.target.plan.name, reason });
   }
 
   /** Opens the target below a capture for the rest of the replay. */
@@ -253,5 +267,5 @@ function captureOf(
 
 function unknownOutput(captures: readonly Capture[], expansion: Expansion | undefined): string {
   const choices = captures.map(({ path }) => `--to ${shownPath(path, expansion)}`).join(" or ");
-  return `the output that rejected it was changed, removed or is ambiguous; select one with mqb dlq replay ${choices}`;
+  return `the target that rejected it was changed, removed or is ambiguous; select one with mqb dlq replay ${choices}`;
 }
