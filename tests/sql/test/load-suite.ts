@@ -78,7 +78,7 @@ export function loadSuite(server: Server): void {
     await stopped.route.stop();
     expect(await stopped.result).toContain("the route was stopped");
     expect(await load(newRows(2, 3), {}, {}, { limit: 1 })).toContain("the limit was reached");
-    expect(await load(newRows(2, -3, 4))).toMatch(/target is unchanged: record 2 of /);
+    expect(await load(newRows(2, -3, 4))).toMatch(/target is unchanged: stopped at record 2 of /);
     expect(await rowsOf(db)).toEqual(OLD);
 
     const limits = { commit_concurrency_limit: 1, max_in_flight_bytes: 1, concurrency: 4 };

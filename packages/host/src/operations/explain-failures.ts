@@ -91,7 +91,8 @@ function afterAttempts(plan: RoutePlan): string | undefined {
 
 /** Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does. */
 function mayBeQueue({ input, order }: RoutePlan): boolean {
-  return order.scope === "none" && input.hints.scaling === "shared" && input.input.positions === "none";
+  const { listener, positions } = input.input;
+  return order.scope === "none" && input.hints.scaling === "shared" && positions === "none" && !listener;
 }
 
 /** Describes the `dlq` steps of a target and of its branches. */
