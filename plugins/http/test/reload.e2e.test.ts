@@ -161,7 +161,7 @@ it("a route keeps its encryption key while the key file is incomplete", async ()
   await reload();
   writeFileSync(path("key"), key(2).slice(0, 20));
   await reload();
-  expect(child.stderr).toMatch(/continues with the previous content of its files: .*a key has 32 bytes/);
+  expect(child.stderr).toMatch(/continuing with the previous content of its files: .*a key has 32 bytes/);
   expect(await post(port, "body", false)).toMatchObject({ status: 202 });
   expect(starts()).toBe(1);
   writeFileSync(path("key"), key(2));

@@ -129,7 +129,7 @@ type Cluster = Awaited<ReturnType<typeof createCluster>>;
 /** Replaces the leader with a new process, and returns that. */
 async function failOver(cluster: Cluster, leader: RunningProcess, signal: NodeJS.Signals): Promise<RunningProcess> {
   const standby = cluster.start();
-  await standby.line(/is on standby/);
+  await standby.line(/on standby/);
   await cluster.delivers(leader);
   expect(cluster.countOf(standby)).toBe(0);
   const { code } = await leader.kill(signal);
@@ -190,7 +190,7 @@ it.each(["postgres", "mariadb"] as const)(
     leader = await failOver(cluster, leader, "SIGTERM");
 
     const standby = cluster.start();
-    await standby.line(/is on standby/);
+    await standby.line(/on standby/);
     const resume = await cluster.suspend(leader);
     await cluster.delivers(standby);
     await cluster.stopWriting();
@@ -201,7 +201,7 @@ it.each(["postgres", "mariadb"] as const)(
 
     const logged = leader.stderr.length;
     resume();
-    await eventually(() => leader.stderr.includes("is on standby", logged), "the former leader's standby", DEADLINE_MS);
+    await eventually(() => leader.stderr.includes("on standby", logged), "the former leader's standby", DEADLINE_MS);
     expect(await position()).toBe(`int:${last}`);
   },
 );
@@ -241,7 +241,7 @@ it("fences a suspended leader of mysql_cdc", { timeout: TEST_TIMEOUT_MS }, async
   const leader = cluster.start();
   await leader.line(/Started 1 of 1/).finally(capture);
   const successor = cluster.start();
-  await successor.line(/is on standby/);
+  await successor.line(/on standby/);
   const resume = await cluster.suspend(leader);
   await cluster.delivers(successor);
   await cluster.stopWriting();
