@@ -112,7 +112,7 @@ it.each(["add_columns=true", "columns=auto", "extra_column=b"])(
       `mqb copy 'sqlite:s.db?table=t&cursor_column=id' 'sqlite:t.db?table=t${options}' --resume`;
     await succeed(command());
     await source.run("ALTER TABLE t ADD c INTEGER; INSERT INTO t (id) VALUES (2)");
-    await fail(command(), option.split("=")[0]!);
+    await fail(command(), "set add_columns=true");
     await succeed(command(`&${option}`));
     expect(await target.run("SELECT id FROM t")).toEqual(["1", "2"]);
   },

@@ -250,7 +250,7 @@ it.each<[object, string, RegExp]>([
   [{ to: "out/{id}.jsonl" }, "to", /not a template/],
   [{ from: { uri: "in.csv", delimiter: ";" } }, "from", /separates records/],
   [{ to: "in.jsonl" }, "to.path", /also reads/],
-  [{ to: { uri: "kafka://h/t", group_id: "g" } }, "to.group_id", /input/],
+  [{ to: { uri: "kafka://h/t", group_id: "g" } }, "to.group_id", /only on a source/],
   [{ to: "out/${gen:now | date}.csv" }, "to.path", /filter/],
   [{ to: null }, "to", /no "to"/],
   [{ output: null }, "output", /long form/],

@@ -82,7 +82,7 @@ describe("a filtered mirror", TIMEOUT, () => {
     await mirror.target.query("INSERT INTO t VALUES (1, 'public'), (9, 'public')");
     const route = filtered(mirror.route, PUBLIC);
 
-    expect((await attempt(route)).error).toMatch("--overwrite");
+    expect((await attempt(route)).error).toMatch("load_mode: replace");
     expect(await mirror.targetRows("t")).toHaveLength(2);
 
     const output = { sqlx: { ...route.output.sqlx, load_mode: "replace" } };

@@ -129,7 +129,7 @@ export function mirrorTargetSuite(from: Server, to: Server): void {
         "INSERT INTO $t VALUES (1, 0, 0), (9, 0, 0)",
       );
       for (let run = 0; run < 2; run++)
-        expect((await attempt(mirror.route)).error).toMatch(/\bt: .* the source lacks 1 of them.*--overwrite/);
+        expect((await attempt(mirror.route)).error).toMatch(/\bt: .* the source lacks 1 of them.*load_mode: replace/);
       expect([await mirror.targetRows("a"), await mirror.targetRows("t")]).toEqual([
         ["1|1", "2|2"],
         ["1|0|0", "9|0|0"],

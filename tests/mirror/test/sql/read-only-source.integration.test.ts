@@ -183,7 +183,7 @@ describe("a first start that fails", TIMEOUT, () => {
     await target.query(table("b"));
     await target.query("INSERT INTO b VALUES (2, 2)");
 
-    expect((await tryDrain(route)).error).toContain("--overwrite");
+    expect((await tryDrain(route)).error).toContain("load_mode: replace");
     expect(await objectsOf(source)).toEqual([source.name, source.name, `${source.name}_inserts`]);
   });
 

@@ -394,9 +394,14 @@ function storageOf(endpoint: ResolvedEndpoint, route: string): ResolvedEndpoint 
   return definition.preservesPayload && nested.length === 1 ? storageOf(nested[0]!, route) : endpoint;
 }
 
+/** Journals store ids that are derived from these keys. Changing the list would make replayed letters pending again. */
+const IDENTIFYING_KEYS = (["route", "time", "error", "attempts", "position", "path", "output"] as const).map(
+  (name) => DEAD_LETTER[name],
+);
+
 /** The message id is not enough, because a message can fail in several outputs or more than once. */
 function hashOf({ id, metadata, payload }: Message): string {
-  const failure = Object.values(DEAD_LETTER).map((key) => metadata.get(key));
+  const failure = IDENTIFYING_KEYS.map((key) => metadata.get(key));
   return createHash("sha256")
     .update(JSON.stringify([id, failure]))
     .update(payload)
