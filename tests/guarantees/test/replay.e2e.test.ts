@@ -219,7 +219,7 @@ describe("required_delivery: effectively_once", () => {
     ["an upsert of the current time", [stamp], upsert, 'different field "at"'],
     ["an expression with the clock", [{ transform: { expression: "{ k: k, at: d() }" } }], upsert, "different payload"],
     ["a random filter", [{ filter: "rand(2) == 1" }], upsert, "may select other messages"],
-    ["mqb.id without the id middleware", [], byId, "which no middleware of this route sets"],
+    ["mqb.id without the id middleware", [], byId, "which no step of this route sets"],
     ["a generated mqb.id", [{ id: "${gen:uuid}" }], byId, 'different metadata "mqb.id"'],
     ["mqb.id from a new message id", [{ id: "${message:id}" }], byId, "different message id"],
     ["mqb.id from a field that was generated before", [{ id: "${payload:at}" }, stamp], byId, 'different field "at"'],
@@ -230,7 +230,7 @@ describe("required_delivery: effectively_once", () => {
       "one leg that appends",
       [],
       { fanout: [upsert, { file: { path: "log" } }] },
-      '"file" may write a repeated message twice',
+      "the file target may write a repeated message twice",
     ],
   ])("rejects %s", (_, middlewares, output, reason) => {
     const { problems } = check({ input: { ...QUEUE, middlewares }, output, required_delivery: "effectively_once" });
