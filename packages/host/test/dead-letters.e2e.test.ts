@@ -174,7 +174,7 @@ describe("dlq_list", () => {
   it.each([
     [{ memory: { topic: "dead" } }, "reading could consume or lose them"],
     [{ file: { path: "dead.txt", format: "raw" } }, "it stores only their payloads"],
-    [{ file: { path: "dead.jsonl" }, middlewares: [{ suffix: {} }] }, "the suffix middleware changes them"],
+    [{ file: { path: "dead.jsonl" }, middlewares: [{ suffix: {} }] }, "the suffix step changes them"],
   ])("rejects the endpoint %j", async (endpoint, reason) => {
     const { list } = setUp([], { picky: { path: "out.txt" }, middlewares: [{ dlq: { endpoint } }] });
     await expect(list()).rejects.toThrow(reason);
@@ -363,7 +363,7 @@ describe("dlq_replay", () => {
     setRules({ a: "permanent", b: "permanent" });
     await drain();
     setRules({ b: "connection" });
-    await expect(replay()).rejects.toThrow("the output failed after 1 were replayed");
+    await expect(replay()).rejects.toThrow("the target failed after 1 were replayed");
     expect(await listed()).toEqual(["b"]);
     expect(read("out.txt")).toBe("a\n");
   });

@@ -340,7 +340,7 @@ describe.concurrent("a route whose target fails", () => {
     await expect.poll(otherApi.delivered).toEqual([1]);
 
     const { log } = await run.stop();
-    expect(log.findLast(({ message }) => message.startsWith("route orders"))?.hint).toContain("stays failed");
+    expect(log.findLast(({ message }) => message === "failed")?.hint).toContain("stays failed");
     expect(api.requestsFor(5)).toHaveLength(1);
   });
 

@@ -44,7 +44,7 @@ it("gives CSV cells the types that their headers declare or their values have", 
   ];
   writeFileSync(join(shell.dir.path, "books.csv"), rows.join("\n"));
   const { code, stderr } = await shell.run('mqb copy books.csv "$INDEX?api_key=$KEY&primary_key=ref"');
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/"price:number".*record 3/)]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/record 3.*"price:number"/)]);
   expect(await (await fetch(`${index}/documents`, { headers })).json()).toMatchObject({
     results: [
       { ref: 1, code: "7", price: 0.5, new: true, year: 1999, zip: "01" },
