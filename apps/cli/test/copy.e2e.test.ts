@@ -83,7 +83,7 @@ describe("mqb copy", () => {
       cwd: scratch.path,
     });
     // This is logged once per poll.
-    await running.stderr(/route copy:[\s\S]*route copy:/);
+    await running.stderr(/ → [\s\S]* → /);
     appendFileSync(file("in.txt"), "late\n");
     expect(await running.done).toMatchObject({ code: 0, stdout: expect.stringMatching(/^copied 1 row in/) });
     expect(lines("out.txt")).toEqual(["late"]);
@@ -94,7 +94,7 @@ describe("mqb copy", () => {
     const running = startCli(["copy", "./*.log", "out.txt", "--overwrite", "--wait", "30", "-v"], {
       cwd: scratch.path,
     });
-    await running.stderr(/route copy:[\s\S]*route copy:/);
+    await running.stderr(/ → [\s\S]* → /);
     writeFileSync(file(".late"), "late\n");
     renameSync(file(".late"), file("late.log"));
     expect(await running.done).toMatchObject({ code: 0 });

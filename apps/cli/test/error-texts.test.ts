@@ -71,7 +71,7 @@ describe("mqb run", () => {
     [
       "from: in.jsonl, to: 'API/404'",
       `${STOPPED}: a request to API/404 failed: POST returned HTTP 404.\n${READ_AGAIN}`,
-      "check the URL and the method",
+      "check the URL and the method; a database or search index needs its own scheme, which `mqb list` shows",
     ],
     [
       "from: in.jsonl, to: 'API/401'",

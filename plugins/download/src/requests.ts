@@ -158,7 +158,7 @@ export class Requests {
     const { message } = client.errorFor({ status, headers, body }, status === 401 ? "AUTH_FAILED" : "REQUEST_FAILED");
     const urlHint = body.includes("com.amazonaws.sqs#")
       ? SQS_HINT
-      : "check the URL; `mqb list` shows the schemes of databases and search indexes";
+      : "check the URL; a database or search index needs its own scheme, which `mqb list` shows";
     const isDenied = status === 401 || status === 403;
     const hint = isDenied ? CREDENTIALS_HINT : urlHint;
     return new MqbError(error.code, "permanent", message, { hint });

@@ -35,7 +35,7 @@ async function dropOneResponse(): Promise<string> {
 }
 
 describe("rows whose commit response was lost", () => {
-  const twice = /at_least_once .*may write a repeated message twice/;
+  const twice = /at_least_once .*a crash can repeat/;
 
   it.each([
     ["twice when they are appended", "", {}, "1,1,2,2,3,3", twice],

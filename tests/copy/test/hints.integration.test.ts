@@ -52,8 +52,8 @@ it("reads the records of JSON files that wrap them, unless split does", async ()
 it.each([
   [`orders.csv '${serverUrl("CLICKHOUSE")}?table=orders'`, "use clickhouse://"],
   [`'${serverUrl("CLICKHOUSE")}?table=orders' -`, "use clickhouse://"],
-  [`orders.csv '${serverUrl("MEILISEARCH")}/orders?api_key=k'`, "`mqb list` shows the schemes"],
-  [`'${serverUrl("MEILISEARCH")}/orders?api_key=k' -`, "`mqb list` shows the schemes"],
+  [`orders.csv '${serverUrl("MEILISEARCH")}/orders?api_key=k'`, "needs its own scheme, which `mqb list` shows"],
+  [`'${serverUrl("MEILISEARCH")}/orders?api_key=k' -`, "needs its own scheme, which `mqb list` shows"],
   [
     `orders.csv 'meilisearch://${new URL(serverUrl("MEILISEARCH")).host}/unkeyed?api_key=${process.env["MQB_TEST_MEILISEARCH_KEY"]}&primary_key=id'`,
     'has the fields "sku", "name"',

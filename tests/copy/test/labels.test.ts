@@ -40,6 +40,7 @@ it.each([
   ["-", "file", "stdout"],
   ["sqlite://shop.db?table=orders", "sqlite", "sqlite://shop.db orders"],
   ["postgres://app:hunter2@db/shop?table=orders&sslmode=require", "postgres", "postgres://db/shop orders"],
+  ["postgres://app@db/shop_47070895d8894936?table=t", "postgres", "postgres://db/shop_47070895d8894936 t"],
   ["mariadb://app:hunter2@db:3307/shop?table=orders", "mariadb", "mariadb://db:3307/shop orders"],
   ["clickhouse://db:8123/shop?table=orders", "clickhouse", "clickhouse://db:8123/shop orders"],
   ["mongodb://app:hunter2@db/shop?collection=orders", "mongodb", "mongodb://db/shop orders"],

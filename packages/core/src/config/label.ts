@@ -1,6 +1,6 @@
 import type { Side } from "../contract/context.ts";
 import type { EndpointDefinition } from "../contract/definition.ts";
-import { displayUrl } from "../contract/secrets.ts";
+import { displayUrl, maskTokens } from "../contract/secrets.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
 import { isMap } from "./value-type.ts";
 
@@ -11,6 +11,8 @@ export interface EndpointNames {
   /** The address without credentials, such as `kafka://broker/orders`, `postgres://db/shop orders` or `orders.csv`. */
   readonly label: string;
 }
+
+const WEB_SCHEMES = /^(?:http|ws)/;
 
 interface ValidEndpoint {
   readonly config: unknown;
@@ -61,7 +63,10 @@ function defaultLabel(scheme: string, options: Readonly<Record<string, unknown>>
 
   const { host, pathname } = splitUrl(url);
   const location = pathname === "" && path !== undefined ? path.replace(/^\/?/, "/") : pathname;
-  const address = displayUrl({ protocol: `${scheme}:`, host, pathname: location });
+  // The path of a webhook can be its secret. That of a database is only a name.
+  const address = WEB_SCHEMES.test(scheme)
+    ? displayUrl({ protocol: `${scheme}:`, host, pathname: location })
+    : maskTokens(`${scheme}://${host}${location}`);
   if (name === undefined) return address;
 
   // A topic or an index is the path of its URI. A table is an option, so it stands apart.

@@ -81,7 +81,7 @@ export function classifyStatus(
     const error = status === 404 || status === 410 ? errors.REQUEST_FAILED : errors.UNAVAILABLE;
     return error(failure, {
       exhausted: true,
-      hint: "check the URL and the method",
+      hint: "check the URL and the method; a database or search index needs its own scheme, which `mqb list` shows",
       ...hint,
     });
   }
