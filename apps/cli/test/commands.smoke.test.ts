@@ -120,9 +120,9 @@ const TESTS: Record<string, () => Promise<void>> = {
   "to-cli": async () => expect(await mqb("to-cli")).toMatch(/^mqb .*in\.jsonl/s),
   completion: async () => expect(await mqb("completion bash")).toMatch(/^complete .*mqb$/m),
   async help() {
-    const [, commands = ""] = /^Options:\n.*?\n\n(.*?)^Environment/ms.exec(await mqb("help")) ?? [];
-    const names = commands.match(/(?<=^ {2})[\w-]+/gm);
-    expect(names?.sort(), "every command needs a test in this file").toEqual(Object.keys(TESTS).sort());
+    const [, grouped = "", more = ""] = /^Run:\n(.*)^More: (.*?)$/ms.exec(await mqb("help")) ?? [];
+    const names = [...(grouped.match(/(?<=^ {2})[\w-]+/gm) ?? []), ...more.split(", "), "help"];
+    expect(names.sort(), "every command needs a test in this file").toEqual(Object.keys(TESTS).sort());
   },
 };
 
