@@ -44,7 +44,7 @@ export interface RecordReader<S extends RecordSlab = RecordSlab> {
   take(max: number): S | undefined;
   /** Absolute input offset of the first byte not yet returned in a slab. */
   readonly offset: number;
-  /** The number of buffered bytes of an incomplete record. */
+  /** The number of bytes of an incomplete record that were fed so far. */
   readonly pending: number;
 }
 

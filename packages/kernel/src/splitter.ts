@@ -96,6 +96,8 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   }
 
   get pending(): number {
+    // A record that is being discarded counts too. Otherwise the caller would not end the input, which reports it.
+    if (this.#skipped !== undefined) return this.#fed - this.#skipped.offset;
     return this.#carry.length + (this.#end - this.#at);
   }
 

@@ -168,13 +168,12 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
     expect("123456".startsWith(slabs[1]!.oversize!.head.toString())).toBe(true);
   });
 
-  it("do not affect other records, and memory stays bounded", () => {
+  it("do not affect other records, and count as pending until they end", () => {
     const line = (size: number, letter: string) => letter.repeat(size);
     const text = [line(10, "a"), line(3 * MIB, "b"), line(20 * MIB, "c"), line(10, "d"), line(9 * MIB, "e")].join("\n");
     const input = bytes(text);
     const reader = new RecordSplitter({ engine, maxRecordBytes: 8 * MIB, onOversize: "report" });
     const actual: string[] = [];
-    let maxPending = 0;
     const take = (): void => {
       for (let slab = reader.take(100); slab !== undefined; slab = reader.take(100)) {
         for (let i = 0; i < slab.count; i++)
@@ -182,12 +181,12 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
         if (slab.oversize)
           actual.push(`${slab.oversize.head.length} of ${slab.oversize.size} at ${slab.oversize.offset}`);
       }
-      maxPending = Math.max(maxPending, reader.pending);
     };
     for (let at = 0; at < input.length; at += MIB) {
       reader.feed(Buffer.from(input.subarray(at, at + MIB)));
       take();
     }
+    expect(reader.pending).toBe(9 * MIB);
     reader.end();
     take();
     expect(actual).toEqual([
@@ -197,7 +196,6 @@ describe.each(ENGINES)("records longer than allowed (%s)", (engine) => {
       "100 10",
       `1024 of ${9 * MIB} at ${23 * MIB + 24}`,
     ]);
-    expect(maxPending).toBeLessThanOrEqual(9 * MIB);
     expect(reader.offset).toBe(input.length);
   });
 });

@@ -157,8 +157,8 @@ it("logs and counts raw payloads that contain the delimiter", async () => {
   expect(sink.publisher.status!().details).toEqual({ split_records: 2 });
 });
 
-it("counts a record skipped by on_oversize as rejected", async () => {
-  const result = await copy("a\ntoo long\nb\n", { ...RAW, max_message_bytes: 3, on_oversize: "skip" }, RAW);
+it.each(["a\ntoo long\nb\n", "a\nb\ntoo long"])("counts the record that on_oversize skips in %j", async (content) => {
+  const result = await copy(content, { ...RAW, max_message_bytes: 3, on_oversize: "skip" }, RAW);
   expect(result).toMatchObject({ text: "a\nb\n", accounting: { received: 3, delivered: 2, rejected: 1 } });
 });
 

@@ -34,7 +34,7 @@ export interface RecordDecoder {
   take(max: number, stamp?: Stamp): DecodedBatch | undefined;
   /** The offset of the first byte not yet returned in a batch. */
   readonly offset: number;
-  /** The number of buffered bytes of an incomplete record. */
+  /** The number of bytes of an incomplete record that were fed so far. */
   readonly pending: number;
   /** For `csv`: the columns and the separator, once the header was read. */
   readonly header?: CsvStreamHeader | undefined;
