@@ -31,7 +31,8 @@ export function capture(
 /** A disposable copy of this checkout, including uncommitted changes. */
 export class WorkspaceCopy implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "mqb-workspace-"));
-  private readonly env = { ...bootstrap({ build: false }), MQB_NO_BUILD: "" };
+  /** A copy starts without `dist` folders, so it cannot pack an outdated build. */
+  private readonly env = { ...bootstrap({ build: false }), MQB_NO_BUILD: "", MQB_ALLOW_PACK: "1" };
 
   constructor() {
     const list = spawnSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });
