@@ -70,7 +70,7 @@ function checkInstallations() {
   });
 
   check("the library example", (shell) => {
-    shell("npm init --yes && npm install @mqb/core @mqb/config @mqb/file @mqb/standard");
+    shell("npm init --yes && npm install @mqb/bridge @mqb/file");
     assert.match(shell("node examples/quick-start/service.mjs | cat"), /Thank you, Grace!/);
   });
 
