@@ -100,8 +100,8 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   URI_MIDDLEWARE: errorRow<{ name: string; hint: string; known: boolean; installed: boolean }>({
     kind: "config",
     message(p) {
-      if (p.installed) return `the middleware "${p.name}" is not available`;
-      return p.known ? `the middleware "${p.name}" is not installed` : `unknown middleware "${p.name}"`;
+      if (p.installed) return `the step "${p.name}" is not available`;
+      return p.known ? `the step "${p.name}" is not installed` : `unknown step "${p.name}"`;
     },
     hint: (p) => p.hint,
   }),
@@ -112,7 +112,7 @@ export const configErrors = defineErrors("MQB_CONFIG", {
   }),
   URI_MIDDLEWARE_VALUE: errorRow<{ name: string }>({
     kind: "config",
-    message: (p) => `the middleware "${p.name}" takes a value`,
+    message: (p) => `the step "${p.name}" takes a value`,
     hint: (p) => `write |${p.name}?value`,
   }),
   SHORT_FORM: errorRow<{ message: string }>({ kind: "config", message: (p) => p.message }),

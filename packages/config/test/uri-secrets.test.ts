@@ -122,7 +122,7 @@ describe("messages about a URI", () => {
   it("still quote the parts that are not secret", () => {
     const message = (uri: string): string => messages(uri).join("\n");
     expect(message("amqp://u:secret@h/v|fliter?mail=='a@b'")).toContain('"amqp:"');
-    expect(message("db://host:5432/d|fliter?mail=='a@b'")).toContain('unknown middleware "fliter"');
+    expect(message("db://host:5432/d|fliter?mail=='a@b'")).toContain('unknown step "fliter"');
     expect(message("db://u:secret@h/d?tabel=x")).toContain('"tabel"');
     expect(message("file:x?partition_key=a")).toContain('"partition_key"');
   });

@@ -153,7 +153,7 @@ describe("an invalid copy is rejected before anything is opened", () => {
     [["foo://x", "null:"], /unknown scheme "foo:"/],
     [["kafka://h/t", "null:"], /the plugin for "kafka:" is not installed/],
     [["memory://a?capasity=4", "null:"], /capasity/],
-    [["memory://a", "null:|retrry"], /unknown middleware "retrry"/],
+    [["memory://a", "null:|retrry"], /unknown step "retrry"/],
     [["memory://a|pack", "null:|unpack"], /"unpack" cannot run here/],
     [["memory://${NOPE}", "null:"], /variable NOPE .* is not set/],
     [["null:", "null:"], /source: .*"null" can only be an output/],

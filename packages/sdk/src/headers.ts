@@ -93,7 +93,7 @@ export class HeaderEncoder {
     const kept = new Set(entries);
     for (const entry of entries.filter(isRestoration).sort((a, b) => sizeOf(b) - sizeOf(a))) {
       if (excess <= 0) break;
-      this.omitted.report(entry[0], "the message would exceed the size limit of the output");
+      this.omitted.report(entry[0], "the message would exceed the size limit of the target");
       kept.delete(entry);
       excess -= sizeOf(entry);
     }

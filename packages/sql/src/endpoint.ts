@@ -105,7 +105,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
       // A queue needs no position, because its rows record what was read.
       if (options["cursor_column"] == null && isRoutePosition(id)) return options;
       if (options["cursor_column"] == null)
-        throw invalidConfig("this input cannot resume: only a cursor has a position; set table and cursor_column");
+        throw invalidConfig("this source cannot resume: only a cursor has a position; set table and cursor_column");
       return resumeCursor(options, id, store);
     },
   },

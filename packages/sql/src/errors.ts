@@ -122,7 +122,7 @@ export const errors = defineErrors("MQB_SQL", {
     kind: "permanent",
     message: (p) =>
       `${p.column} of ${p.target} is not a valid position: source_metadata needs unique, non-negative integers`,
-    hint: "remove source_metadata; for a file or object_store output, set name_by: write_time",
+    hint: "remove source_metadata; for a target that writes files or objects, set name_by: write_time",
   }),
   NOT_AN_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",

@@ -40,7 +40,7 @@ export function requeueGuard(queue: string, { client, config, log }: Context): (
     if (isProtected) return;
 
     const hint =
-      "set dead_letter on the route; if a policy gives the queue a dead-letter exchange, name it as x-dead-letter-exchange in the input's arguments";
+      "set dead_letter on the route; if a policy gives the queue a dead-letter exchange, name it as x-dead-letter-exchange in the source's arguments";
     log.warn(`${locate(delivery, queue)} is now retried from memory, because ${LIMIT_NOTE}`, { hint });
   }
 

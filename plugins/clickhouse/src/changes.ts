@@ -179,7 +179,7 @@ export class ChangeWriter {
       if (idOf(fields.get(name)) !== idOf(value) && !unchanged.includes(name))
         throw this.mismatch(
           `the field "${name}" differs from the source's key`,
-          "keep the key columns unchanged in the route's middlewares",
+          "keep the key columns unchanged in the route's steps",
         );
     }
     return undefined;

@@ -19,7 +19,8 @@ export async function openLoad<Row>(
 ): Promise<Writer<Row>> {
   const { client, config, acks, target, signal } = context;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-  if (!acks.load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
+  if (!acks.load)
+    throw invalid("load_mode applies only to the route's target in a run with --drain", "remove load_mode");
   const table = config.table!;
   const [name = "", database] = table.split(".").reverse();
   const qualified = (other: string): string => (database ? `${database}.${other}` : other);

@@ -213,7 +213,7 @@ export class TableSchema {
     if (missing !== undefined)
       throw errors.INVALID_CONFIG(
         { target, reason: `the rows have no field for the key column "${missing}"` },
-        { hint: "keep the key columns in the route's middlewares" },
+        { hint: "keep the key columns in the route's steps" },
       );
     const columns = names.map((name) => {
       if (key.includes(name)) return this.defineColumn(name, source, rows, false);

@@ -125,7 +125,7 @@ export class Decoder implements Stage {
     if (typeof op !== "string" || !/^[crudt]$/.test(op) || !isJsonObject(source))
       throw rejected(
         "the payload is not a Debezium envelope, which has a source and an op of c, r, u, d, t or m",
-        "remove the transform ExtractNewRecordState from the connector, or this middleware from the route",
+        "remove the transform ExtractNewRecordState from the connector, or this step from the route",
       );
     this.context.session.set(HAS_ENVELOPES, true);
     return this.decodeEnvelope(message, envelope, schema, op, source);

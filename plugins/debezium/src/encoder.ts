@@ -218,7 +218,7 @@ function draftsOf({ event, row, table }: Input, description: TableDescription | 
   if (!oldRow && !jsonEquals(key, sourceKey ?? key))
     throw rejected(
       `an update of ${table} changes a key that the route rewrites`,
-      "set split_key_change or old_values on the input",
+      "set split_key_change or old_values on the source",
     );
   const oldKey = pick(columns, oldRow ?? previousKey, previousKey)!;
   return [
@@ -260,7 +260,7 @@ function isKept(name: string): boolean {
 function objectOf(json: Uint8Array | string): JsonObject {
   const value = parseJson(typeof json === "string" ? Buffer.from(json) : json);
   if (isJsonObject(value)) return value;
-  throw rejected("the row is not a JSON object", "convert it with a transform before this middleware");
+  throw rejected("the row is not a JSON object", "convert it with a transform before this step");
 }
 
 function attempt<T>(work: () => T): T | Error {

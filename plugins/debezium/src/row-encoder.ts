@@ -70,7 +70,7 @@ export class RowEncoder {
     const schema = configured === undefined ? fallback : namedSchema(configured);
     if (schema) return { schema, codec: codecOf(schema), described };
     throw rejected(
-      `the type of ${name} of ${this.table} is unknown, because the input has no description or a middleware changes the payload`,
+      `the type of ${name} of ${this.table} is unknown, because the source has no description or a step changes the payload`,
       "list the columns in types, or set schema: false",
     );
   }

@@ -202,6 +202,6 @@ function changeHazardOf(key: DeduplicationSettings["key"]): MessageEffects["chan
 
   return {
     reason: "would drop the updates and deletes of a row as duplicates of its earlier changes",
-    remedy: "remove it: an output that applies changes absorbs repeated ones",
+    remedy: "remove it: a target that applies changes absorbs repeated ones",
   };
 }

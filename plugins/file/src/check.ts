@@ -90,7 +90,8 @@ function checkSides(config: FileConfig, actual: Side, add: AddDiagnostic): void 
   for (const { field, side, unset } of SINGLE_SIDE_FIELDS) {
     const value = config[field];
     if (side === actual || value == null || value === unset) continue;
-    add(NO_EFFECT, field, `file.${field} has no effect on an ${actual}, only on an ${side}`, "remove it");
+    const where = actual === "input" ? "on a source, only on a target" : "on a target, only on a source";
+    add(NO_EFFECT, field, `file.${field} has no effect ${where}`, "remove it");
   }
 }
 

@@ -75,7 +75,7 @@ export function notReadable(path: string, cause: unknown): Error {
 export function isDirectoryError(path: string): Error {
   return fileErrors.WRONG_TYPE(
     { path, found: "a directory", reason: "a file is required" },
-    { hint: "name a file; for a directory of part files set name_by: source_position on an output" },
+    { hint: "name a file; for a directory of part files set name_by: source_position on a target" },
   );
 }
 

@@ -3,7 +3,7 @@ import { checkFile } from "../src/check.ts";
 import { type FileOptions, fileConfig } from "../src/config.ts";
 
 const service = () => undefined;
-const isAboutSide = ({ message }: { readonly message: string }) => message.includes("only on an");
+const isAboutSide = ({ message }: { readonly message: string }) => message.includes("only on a ");
 
 describe("a field of the other side", () => {
   it.each<[Partial<FileOptions>, "input" | "output"]>([

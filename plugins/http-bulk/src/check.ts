@@ -32,7 +32,7 @@ function* headerRules({ headers, auth }: Config): Generator<Rule> {
 
 function* outputRules(config: Api): Generator<Rule> {
   const { upsert, update, query, delete: remove } = config;
-  yield ["", !upsert && !query && "an output needs http_bulk.upsert or http_bulk.query"];
+  yield ["", !upsert && !query && "a target needs http_bulk.upsert or http_bulk.query"];
   yield templateRule("operation", config.operation);
   yield templateRule("id_field", config.product?.idField);
   for (const name of ["upsert", "update", "delete", "truncate", "query"] as const)
@@ -67,7 +67,7 @@ function* queryRules(query: Query): Generator<Rule> {
 }
 
 function* readRules(read: Read | null | undefined): Generator<Rule> {
-  if (!read) return yield ["", "an input needs http_bulk.read"];
+  if (!read) return yield ["", "a source needs http_bulk.read"];
   const { cursor, stream } = read;
   const request = read.path + (read.body ?? "");
   const followsUrls = cursor?.next_url != null || cursor?.link === true;

@@ -70,7 +70,7 @@ export class Collisions {
     const key = `${index} ${id}`;
     const sums = [crc32(batch.at(i).id), crc32(batch.payload(i))] as const;
     if (this.guessedIds.get(key)?.every((sum, n) => sum !== sums[n])) {
-      const reason = `the input has no key, and two rows with the ${field} ${JSON.stringify(id)} would overwrite each other`;
+      const reason = `the source has no key, and two rows with the ${field} ${JSON.stringify(id)} would overwrite each other`;
       const hint = `set id_field to the fields that identify a row, as in \${payload:a}-\${payload:b}, or to ${field} to keep the last such row`;
       throw errors.INVALID_CONFIG({ target: this.context.target, reason }, { hint });
     }

@@ -56,7 +56,7 @@ export function bulkConnector<Config>({ expand, isTargetOnly, ...options }: Opti
     check(config, { route, side }) {
       const api = expand(config, route);
       const isTemplate = side === "input" && hasTokens(api.product?.probePath ?? "");
-      return [...check(api, side), ...toDiagnostics(["", isTemplate && "an input cannot read from a template"])];
+      return [...check(api, side), ...toDiagnostics(["", isTemplate && "a source cannot read from a template"])];
     },
     sink: adapt((api) => (api.query ? query : sink)),
     ...(!isTargetOnly && {

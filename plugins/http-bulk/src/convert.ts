@@ -336,7 +336,7 @@ export class Converter {
     const render = this.paths[kind];
     if (render) return render(...at);
     if (kind === "delete" || kind === "truncate")
-      throw this.rejected(`it is a ${kind}, and the output has no ${kind} request`, `add a ${kind} block`);
+      throw this.rejected(`it is a ${kind}, and the target has no ${kind} request`, `add a ${kind} block`);
     throw this.omitsColumns();
   }
 

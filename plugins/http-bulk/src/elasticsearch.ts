@@ -93,7 +93,7 @@ export class BulkActions {
 
     if (tables.requiredDelivery === "effectively_once" && !routeInput?.stableIds)
       throw errors.INVALID_CONFIG(
-        { target, reason: "it is a data stream, and nothing identifies an event that the input replays" },
+        { target, reason: "it is a data stream, and nothing identifies an event that the source replays" },
         { hint: "set id_field to a value that identifies an event, or lower required_delivery" },
       );
 

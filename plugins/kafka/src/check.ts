@@ -43,7 +43,7 @@ export function checkKafka(config: KafkaConfig, context: CheckContext): Diagnost
 
   const [topic, ...otherTopics] = topicsOf(config, route);
   if (side === "output" && (otherTopics.length > 0 || isPattern(topic!)))
-    error("topic", "an output writes to one topic");
+    error("topic", "a target writes to one topic");
   for (const name of [topic!, ...otherTopics]) diagnostics.push(...checkDestination(name, "topic", side));
   diagnostics.push(...checkDestination(config.partition_key ?? "", "partition_key", "output"));
   diagnostics.push(...checkDestination(config.key ?? "", "key", "output"));
@@ -61,7 +61,7 @@ function checkStart(config: KafkaConfig, error: ReportError): void {
   if (config.group_id != null && newestCount(config))
     error(start, "a group cannot start at the newest N records", "remove `group_id`, or start at a time");
   if (config.until != null) checkEnd(config, error);
-  if (typeof config.partition === "string") error("partition", "the partition of an input cannot be a template");
+  if (typeof config.partition === "string") error("partition", "the partition of a source cannot be a template");
   else if (config.partition != null && !config.peek)
     error("partition", "a group assigns the partitions of its members", "set `peek: true`, or pass --peek to a copy");
 }

@@ -101,7 +101,7 @@ const startPosition = z.union([z.string(), z.int()]).transform((value, context) 
 
 const partitionNumber = z.union([z.int().min(0), z.string()]).transform((value, context) => {
   if (/^\d{1,9}$/.test(`${value}`)) return Number(value);
-  if (!isTemplate(`${value}`)) context.addIssue("must be a partition number, or on an output a template");
+  if (!isTemplate(`${value}`)) context.addIssue("must be a partition number, or on a target a template");
   return `${value}`;
 });
 
@@ -316,7 +316,7 @@ export const kafkaSchema = z
     "x-mqb-option-hints": {
       compression: "write compression.type: in a URI as a parameter, otherwise in producer_options",
       "pk_mode pk_fields delete_enabled tombstones":
-        "set key_field=id on the input: records then upsert the row with their key, and tombstones delete it; an output writes them with tombstone=true",
+        "set key_field=id on the source: records then upsert the row with their key, and tombstones delete it; a target writes them with tombstone=true",
       "parse_key key_separator key_delimiter":
         "read the lines as JSON or CSV, and name their fields: key=FIELD&value=FIELD",
       "security_protocol sasl_mechanism sasl_mechanisms":

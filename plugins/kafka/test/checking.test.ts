@@ -38,7 +38,7 @@ describe("a kafka configuration", () => {
     ["an HTTP URL", "input", { url: "http://x/y" }, /is not a list of brokers/],
     ["credentials in the url", "input", { url: "u:secret@h:1" }, /is not a list of brokers/],
     ["an invalid topic name", "input", { url: URL, topic: "a b" }, /topic/],
-    ["two topics to write to", "output", { url: URL, topic: ["a", "b"] }, /topic: an output writes to one topic/],
+    ["two topics to write to", "output", { url: URL, topic: ["a", "b"] }, /topic: a target writes to one topic/],
     [
       "a password without a user",
       "output",

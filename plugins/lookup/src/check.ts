@@ -49,10 +49,9 @@ function checkTargets(lookups: readonly ConfiguredLookup[], noInto: boolean): re
       if (into === "") throw invalidConfig("lookup.into is empty", { hint });
       const path = parseInto(into);
       if (path.length === 0 && lookups.length > 1)
-        throw invalidConfig(
-          "`into: $` must be the only lookup of the middleware: it replaces what the others write into",
-          { hint: "add a second `lookup` middleware above this one, which sees the new payload" },
-        );
+        throw invalidConfig("`into: $` must be the only lookup of the step: it replaces what the others write into", {
+          hint: "add a second `lookup` middleware above this one, which sees the new payload",
+        });
       const other = targets.find((item) => overlap(item.path, path));
       if (other)
         throw invalidConfig(`"${into}" and "${other.into}" are the same field, or one contains the other`, {

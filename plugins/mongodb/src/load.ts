@@ -14,7 +14,8 @@ type Context = ConnectorContext<Config, MongoClient>;
 export async function openLoad(context: Context): Promise<Writer<Entry>> {
   const { client, config, acks, target } = context;
   const invalid = (reason: string, hint: string) => errors.INVALID_CONFIG({ target, reason }, { hint });
-  if (!acks.load) throw invalid("load_mode needs the output of a drain", "remove load_mode");
+  if (!acks.load)
+    throw invalid("load_mode applies only to the route's target in a run with --drain", "remove load_mode");
   const db = client.db(config.database, { readPreference: "primary" });
   const name = collectionOf(config, context);
   const original = await infoOf(db, name);

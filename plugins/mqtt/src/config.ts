@@ -203,7 +203,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     report.noEffect("session_expiry_interval", message, "remove it, or use protocol: v5");
   }
   if (context.side === "output" && config.protocol === "v5" && config.session_expiry_interval && !config.client_id) {
-    const message = "session_expiry_interval has no effect on an output without client_id";
+    const message = "session_expiry_interval has no effect on a target without client_id";
     report.noEffect("session_expiry_interval", message, "remove it");
   }
   if (config.protocol === "v3" && config.preserve_expiration) {

@@ -199,7 +199,7 @@ export class Encoder {
       const problem = stringProblem(name) ?? asList(values).map(stringProblem).find(Boolean);
       if (!problem) continue;
       const reason = `metadata ${JSON.stringify(name.slice(0, 100))} is not a valid user property: ${problem}`;
-      throw errors.REJECTED({ target, reason }, { hint: "remove or encode this metadata before the output" });
+      throw errors.REJECTED({ target, reason }, { hint: "remove or encode this metadata before the target" });
     }
     return user;
   }

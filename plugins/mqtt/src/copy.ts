@@ -134,7 +134,7 @@ function checkMirror(filter: string, topic: string, isSameBroker: boolean): void
 /** The error for an output topic whose wildcards do not correspond to those of the input. */
 export function wildcardMismatch(filter: string, topic: string): Error {
   return invalid(
-    `the topic "${topic}" must have the same wildcards as the input's "${filter}"`,
+    `the topic "${topic}" must have the same wildcards as the source's "${filter}"`,
     "to add a prefix to the whole topic, write PREFIX/${metadata:mqb.src.mqtt_topic}",
   );
 }

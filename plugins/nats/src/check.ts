@@ -46,7 +46,7 @@ export function check(config: NatsConfig, { side }: CheckContext): readonly Diag
 function checkNames(config: NatsConfig, side: CheckContext["side"], report: Diagnostics): void {
   const checkSubject = (subject: string): string | undefined => {
     if (!hasTokens(subject)) return subjectProblem(subject, { wildcards: true });
-    if (side === "input") return "only an output can use a template";
+    if (side === "input") return "only a target can use a template";
     return subjectProblem(subject.replace(/\$\{[^}]*\}/g, "x"));
   };
   for (const field of ["subject", "stream", "durable", "domain"] as const) {

@@ -52,13 +52,13 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   };
   if (config.format !== "csv" && !config.infer_format) unused("csv", "without format: csv");
   if (config.format !== "parquet") unused("schema", "without format: parquet");
-  else if (context.side === "input") unused("schema", "on an input");
+  else if (context.side === "input") unused("schema", "on a source");
   if (config.format === "parquet" || config.format === "json_array")
     unused("delimiter", `with format: ${config.format}`);
   if (location.provider !== "s3") unused("region", "except on S3");
   if (location.provider === "local") unused("endpoint", "on a local directory");
   const otherSide = context.side === "input" ? [...OUTPUT_ONLY, ...rollingOptionsOf(config)] : INPUT_ONLY;
-  for (const field of otherSide) unused(field, `on an ${context.side}`);
+  for (const field of otherSide) unused(field, context.side === "input" ? "on a source" : "on a target");
   if (context.side === "output") {
     diagnostics.push(...checkPartitions(config));
     checkSink(config, context, report);
@@ -110,7 +110,7 @@ function checkDecoding(config: Config, report: Report): void {
 }
 
 function checkSource({ url, checkpoint_store: store }: Config, source: Location, report: Report): void {
-  if (hasTokens(url)) report("error", INVALID, "url", "the url of an input cannot be a template");
+  if (hasTokens(url)) report("error", INVALID, "url", "the url of a source cannot be a template");
   if (store == null) return;
   const scheme = storeScheme(store);
   if (scheme !== undefined && !PROVIDERS.has(scheme) && !store.startsWith("file:///")) return;
@@ -146,7 +146,7 @@ function checkSink(config: Config, context: CheckContext, report: Report): void 
   const isUntracked = routeInput?.positions === "replayable" && !routeInput.tracksPositions;
   if (mode === "rolling" && isUntracked && configuredNaming(config) === "auto") {
     const message =
-      "name_by: auto works like write_time, because the input tracks no positions; a replay writes records again";
+      "name_by: auto works like write_time, because the source tracks no positions; a replay writes records again";
     report("note", "MQB_OBJECT_WRITE_TIME", "name_by", message, "give Kafka a group_id, or a cursor a cursor_id");
   }
   if (mode === "write_time" && routeInput?.hasGaps && configuredNaming(config) === "auto") {

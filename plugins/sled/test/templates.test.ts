@@ -9,7 +9,7 @@ it("writes each message to the tree that its template names", async () => {
   const bridge = createBridge({ registry: createRegistry([plugin]), baseDir: dir.path });
   const { signal } = new AbortController();
   const templated = { sled: { path: "db", tree: "${payload:to}" } };
-  await expect(bridge.openConsumer(templated)).rejects.toThrow(/only an output/);
+  await expect(bridge.openConsumer(templated)).rejects.toThrow(/only a target/);
   const publisher = await bridge.openPublisher(templated);
   await publisher.send(batchOf([new Message('{"to":"a"}'), new Message('{"to":"b"}')]), signal);
   await publisher.close();

@@ -31,7 +31,7 @@ export const last = defineMiddleware({
   preservesPayload: true,
   input(inner, { count }, context) {
     if (context.drain && !context.below.advances) return lastMessages(inner, count, context);
-    const reason = "it needs a drain of an input that neither consumes its messages nor stores a position";
+    const reason = "it needs a drain of a source that neither consumes its messages nor stores a position";
     throw errors.INVALID_CONFIG({ target: "the last step", reason });
   },
 });

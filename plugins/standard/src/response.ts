@@ -24,7 +24,7 @@ export const response = defineEndpoint({
   commands: {
     traits: () => ({ replies: true }),
     probe: async () => [
-      { check: "reachable", ok: true, detail: "no connection is needed: the input delivers the replies" },
+      { check: "reachable", ok: true, detail: "no connection is needed: the source delivers the replies" },
     ],
   },
 });

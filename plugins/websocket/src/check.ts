@@ -33,7 +33,7 @@ function checkClientSource(config: WebSocketSettings): readonly Diagnostic[] {
   const report = new Diagnostics(checkClient(config));
   for (const name of LISTENER_OPTIONS) {
     if (config[name] != null && config[name] !== false)
-      report.error(name, `${name} applies to a listener, but this input connects to a server`, hint);
+      report.error(name, `${name} applies to a listener, but this source connects to a server`, hint);
   }
   return report.all;
 }
@@ -52,7 +52,7 @@ function checkListener(config: WebSocketSettings): readonly Diagnostic[] {
   if (address.path !== undefined && path)
     report.error("path", `the address "${url}" already contains a path`, "remove one of the two paths");
   if (first_message != null)
-    report.error("first_message", "first_message applies to a client, but this input listens", "set connect: true");
+    report.error("first_message", "first_message applies to a client, but this source listens", "set connect: true");
   return report.all;
 }
 

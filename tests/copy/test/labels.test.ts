@@ -71,6 +71,12 @@ it.each([
   expect(shortPlan(from, "out.jsonl").input).toMatchObject({ scheme, label });
 });
 
+it("names the scheme in a warning", () => {
+  const { config } = expandRoute("r", { from: "in.jsonl", to: "postgres://app:hunter2@db/shop?table=t" }, registry);
+  const messages = checkRoute(registry, "r", config).problems.map(({ message }) => message);
+  expect(messages).toEqual(['"postgres" sends a password or token to db unencrypted']);
+});
+
 it.each([
   ["in.jsonl", "?table=t", "no key, so a crash can repeat rows"],
   ["in.jsonl", "?table=t&key=id", "key id"],

@@ -16,14 +16,14 @@ const IN_ROUTE: Readonly<Record<string, string>> = {
 
 /** The middlewares that do a job, by the usual names of that job. */
 const JOBS: Readonly<Record<string, string>> = {
-  "rename set mask hash compute cast": 'use the middleware "edit"',
-  "regex grok extract": 'use the middleware "edit" with compute and extract()',
-  "remove drop exclude": 'use the middleware "edit" with remove',
-  "keep select columns fields": 'use the middleware "edit" with keep',
-  "retry retries max_retries max_attempts": 'use the middleware "retry"',
-  "dlq dead_letter": 'use the middleware "dlq"',
-  "rate rate_limit throttle": 'use the middleware "limiter"',
-  "explode unnest unwind": 'use the middleware "split"',
+  "rename set mask hash compute cast": 'use the step "edit"',
+  "regex grok extract": 'use the step "edit" with compute and extract()',
+  "remove drop exclude": 'use the step "edit" with remove',
+  "keep select columns fields": 'use the step "edit" with keep',
+  "retry retries max_retries max_attempts": 'use the step "retry"',
+  "dlq dead_letter": 'use the step "dlq"',
+  "rate rate_limit throttle": 'use the step "limiter"',
+  "explode unnest unwind": 'use the step "split"',
 };
 
 /** The hint for an unknown option or middleware that is named after the job of a middleware, such as `rename.price`. */

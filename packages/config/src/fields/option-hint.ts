@@ -44,7 +44,7 @@ export function optionHint(unknown: UnknownOption, label: string): string {
 
 /** Appends the command that documents `owner`, or the middleware to which the hint refers. */
 export function withDescribe(hint: string, owner: string): string {
-  const name = /^use the middleware "(\w+)"/.exec(hint)?.[1] ?? owner;
+  const name = /^use the step "(\w+)"/.exec(hint)?.[1] ?? owner;
   return `${hint}${hint.endsWith("?") ? " See" : "; see"} \`mqb describe ${name}\``;
 }
 

@@ -14,10 +14,10 @@ describe("a setting without effect", () => {
     const lines = routeLines("input: {file: {path: a, fsync: batch}}, output: {file: {path: b, max_message_bytes: 7}}");
     expect(lines).toEqual([
       expect.stringMatching(
-        /^warning MQB_CONFIG_NO_EFFECT .* r\.input\.file\.fsync: .*no effect on an input, only on an output; remove it$/,
+        /^warning MQB_CONFIG_NO_EFFECT .* r\.input\.file\.fsync: .*no effect on a source, only on a target; remove it$/,
       ),
       expect.stringMatching(
-        /^warning MQB_CONFIG_NO_EFFECT .* r\.output\.file\.max_message_bytes: .*no effect on an output, only on an input; remove it$/,
+        /^warning MQB_CONFIG_NO_EFFECT .* r\.output\.file\.max_message_bytes: .*no effect on a target, only on a source; remove it$/,
       ),
     ]);
   });

@@ -310,7 +310,7 @@ async function openMiddlewares<Layer extends Closable, Capabilities>(
       outermost = await openUnlessAborted(scope, () => openLayer(middleware, inner, context));
     } catch (error) {
       scope.onMiddlewareFailed?.(error, formatPath(middleware.path));
-      await closeEndpoint(inner, side, scope);
+      await closeEndpoint(inner, side === "input" ? "source" : "target", scope);
       throw error;
     }
   }

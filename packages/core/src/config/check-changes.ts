@@ -7,7 +7,7 @@ import type { Problems } from "./problem.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 
 const CODE = "MQB_CONFIG_CHANGES";
-const APPEND_EVENTS = "to store the events instead of applying them, set apply_changes: false on the output";
+const APPEND_EVENTS = "to store the events instead of applying them, set apply_changes: false on the target";
 
 /** A middleware or a structural endpoint that change events pass through. */
 interface Step {
@@ -63,7 +63,7 @@ function checkOutput(output: ResolvedEndpoint, received: Derived, problems: Prob
       code: CODE,
       path: [],
       message: `"${output.scheme}" routes change events by their columns, but a delete has only the key, so it may not reach the target that has its row`,
-      hint: "use a fanout with a filter on each output, or route by a key column or by mqb.change.table",
+      hint: "use a fanout with a filter on each target, or route by a key column or by mqb.change.table",
     });
   for (const child of nested) checkOutput(child, derived, problems);
 }
@@ -73,7 +73,7 @@ function checkStep(step: Step, derived: Derived, problems: Problems): Derived {
   const { selectsBy = [], writes = {} } = step.effects ?? {};
   const part = selectsBy.find((selected) => derived.includes(selected));
   if (part && step.isApplied) {
-    const message = `"${step.name}" selects change events by the metadata "${metadataKeyOf(part)}", which a step computes from their columns, so the output would miss deletes and keep rows that no longer match`;
+    const message = `"${step.name}" selects change events by the metadata "${metadataKeyOf(part)}", which a step computes from their columns, so the target would miss deletes and keep rows that no longer match`;
     problems.at(...step.path).error(CODE, message, `filter on the columns instead; ${APPEND_EVENTS}`);
   } else checkSelection(step, problems);
 
@@ -127,9 +127,9 @@ function checkSelection({ name, path, effects = {}, isApplied }: Step, problems:
   else if (readsColumns)
     report.error(
       CODE,
-      `"${name}" selects change events by their columns, so the output would miss deletes and keep rows that no longer match`,
+      `"${name}" selects change events by their columns, so the target would miss deletes and keep rows that no longer match`,
       `select rows with a filter, and for several outputs use a fanout with a filter on each; ${APPEND_EVENTS}`,
     );
   else if (losesPositions)
-    warn(`"${name}" combines or replaces change events, so the output may differ from the source`, APPEND_EVENTS);
+    warn(`"${name}" combines or replaces change events, so the target may differ from the source`, APPEND_EVENTS);
 }

@@ -23,7 +23,7 @@ export function checkLoad(
     if (!sinks.some((sink) => sink.endpoint === endpoint))
       report("cannot be used for dead letters or requests", "remove that setting here");
     else if (found) report("can be set for only one output of a route", "use one route per table");
-    else if (!draining) report("needs a drain, because it commits at the end of the input", "set exit_on_empty: true");
+    else if (!draining) report("needs a drain, because it commits at the end of the source", "set exit_on_empty: true");
     else if (unsuitable) report(`cannot be used with the ${input.scheme} source: ${unsuitable[0]}`, unsuitable[1]);
     found ??= load;
   }

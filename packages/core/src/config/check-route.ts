@@ -174,5 +174,5 @@ function checkPositions(input: ResolvedInput, output: ResolvedOutput, problems: 
   const setting = output.output.requiresPositions;
   if (setting === undefined || input.input.positions !== "none") return;
   const message = `${setting} of "${output.scheme}" needs a source with a replayable position, which "${input.scheme}" does not have`;
-  problems.error("MQB_CONFIG_NO_POSITION", message, "remove that setting, or use an input with positions");
+  problems.error("MQB_CONFIG_NO_POSITION", message, "remove that setting, or use a source with positions");
 }

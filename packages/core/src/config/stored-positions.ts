@@ -14,7 +14,7 @@ const OFF_ROUTE: ReplayHazard = {
 /** A sink would skip a message that was acked before it arrived. */
 const EARLY_ACK: ReplayHazard = {
   reason: "the route acknowledges messages before they are written",
-  remedy: "make the input durable, and let every output confirm its writes",
+  remedy: "make the source durable, and let every target confirm its writes",
 };
 
 /**

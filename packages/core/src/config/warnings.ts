@@ -41,7 +41,7 @@ function plaintextRules(schema: ConfigSchema): PlaintextRules {
  * is created, and `check` reports them. Paths are relative to the route.
  */
 export function endpointWarnings(endpoint: ResolvedEndpoint, concurrency = 1): Diagnostic[] {
-  const { type: name, config, configPath: path, definition, middlewares, children } = endpoint;
+  const { scheme: name, config, configPath: path, definition, middlewares, children } = endpoint;
   const components: Component[] = [{ name, config, path, definition }, ...middlewares];
   return [
     ...components.flatMap((one) => [...plainTransport(one), ...certificates(one), ...sequential(one, concurrency)]),

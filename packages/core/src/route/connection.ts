@@ -195,8 +195,8 @@ export class Connection {
     scope.acks.deferredAcks?.cancelTimers();
 
     // The dead-letter endpoint closes last, because a source that cannot redeliver writes its buffer there.
-    if (this.consumer) await closeEndpoint(this.consumer, "input", scope);
-    if (this.publisher) await closeEndpoint(this.publisher, "output", scope);
+    if (this.consumer) await closeEndpoint(this.consumer, "source", scope);
+    if (this.publisher) await closeEndpoint(this.publisher, "target", scope);
     this.deadLetters?.flushLog();
     if (this.deadLetterPublisher) await closeEndpoint(this.deadLetterPublisher, "dead-letter endpoint", scope);
 

@@ -81,8 +81,8 @@ describe("a stop ends", () => {
     await h.route.start();
     expect(await stopping(h)).toMatchObject({ ms: 4000, result: { outcome: "stopped" } });
     expect(h.log.at("warn")).toEqual([
-      "the input did not close within 2000 ms",
-      "the output did not close within 2000 ms",
+      "the source did not close within 2000 ms",
+      "the target did not close within 2000 ms",
     ]);
   });
 
@@ -96,8 +96,8 @@ describe("a stop ends", () => {
     };
     await h.route.start();
     expect(await stopping(h)).toMatchObject({ ms: 0, result: { outcome: "stopped" } });
-    expect(h.log.at("warn").join()).toContain("closing the input failed: first");
-    expect(h.log.at("warn").join()).toContain("closing the output failed: second");
+    expect(h.log.at("warn").join()).toContain("closing the source failed: first");
+    expect(h.log.at("warn").join()).toContain("closing the target failed: second");
   });
 
   it("although everything is stuck at once, within the sum of the limits", async () => {

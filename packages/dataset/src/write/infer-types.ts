@@ -71,7 +71,7 @@ async function convertBatch(batch: MessageBatch, context: OpenContext): Promise<
   if (!table?.untyped)
     throw errors.INVALID_CONFIG(
       { target: "infer_types", reason: "the source is not CSV, or a handler or step replaces its rows" },
-      { hint: "remove it; the middleware transform converts the fields of other messages" },
+      { hint: "remove it; the step transform converts the fields of other messages" },
     );
 
   const types = cellTypesOf(context);

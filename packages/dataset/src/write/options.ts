@@ -179,7 +179,7 @@ export function writeCapabilities(
   const rolling = { confirms: true, ordered: true, defersAcks: true };
   if (naming === "write_time") return rolling;
   if (naming === "auto" && !input?.tracksPositions) {
-    const remedy = "give the input a group_id or cursor_id, or set name_by: source_position without rolling options";
+    const remedy = "give the source a group_id or cursor_id, or set name_by: source_position without rolling options";
     const hazard = { reason: "has no stored positions for this source, so a replay writes records again", remedy };
     return { ...rolling, ...(input?.positions === "replayable" && { hazard }) };
   }
@@ -193,7 +193,7 @@ export function writeCapabilities(
 /** Validates the partition options of an output. */
 export function checkPartitions(options: WriteOptions): Diagnostic[] {
   try {
-    compileLevels(options, false, { clock: systemClock, target: "the output" });
+    compileLevels(options, false, { clock: systemClock, target: "the target" });
     return [];
   } catch (error) {
     return [diagnosticOf([options.partition_by == null ? "partition_time" : "partition_by"], error)];

@@ -181,7 +181,7 @@ export class Placement {
     if (others.length > 0 && lacksOldRow)
       throw invalid(
         `${option} reads ${others.join(", ")}, which is not in ${keyText}, so an update or delete cannot find the old document`,
-        `set old_values: true on the input, or ${useKey}`,
+        `set old_values: true on the source, or ${useKey}`,
       );
   }
 

@@ -42,7 +42,7 @@ export function checkDestination(text: string, field: string, side: Side): Diagn
   const error = (message: string): Diagnostic[] => [
     { level: "error", path: [field], code: templateErrors.INVALID_TOKEN.code, message },
   ];
-  if (side === "input") return error(`"${field}" is the template ${text}, which only an output supports`);
+  if (side === "input") return error(`"${field}" is the template ${text}, which only a target supports`);
   try {
     parseTemplate(text, process.env);
     return [];

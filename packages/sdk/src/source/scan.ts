@@ -121,7 +121,7 @@ class Scan {
       finite: true,
       receive: async (max, signal) => {
         if (hasLostRows) {
-          const cause = new Error("the output failed to store rows that the scan cannot repeat");
+          const cause = new Error("the target failed to store rows that the scan cannot repeat");
           throw scanErrors.INTERRUPTED({ target: this.target, rows: this.delivered }, { cause });
         }
         while (!signal.aborted && !closed.signal.aborted) {

@@ -49,7 +49,7 @@ export function checkInput(mode: InputMode, config: SqlxConfig, driver: SqlDrive
   }
 
   const { table, query } = config;
-  if ((table == null) === (query == null)) report.needs("table", "either table or query", "an input");
+  if ((table == null) === (query == null)) report.needs("table", "either table or query", "a source");
   else if (table != null) report.attempt("table", () => parseTableName(table, "table"));
 
   if (mode.type === "changes") {

@@ -54,7 +54,7 @@ export function checkOutput(
 
   if (driver) checkFeatures(mode, config, driver.dialect, report);
   if (mode.type !== "lookup" && config.timestamps === "rfc3339")
-    report.unused("timestamps", "an output that has no lookup_query");
+    report.unused("timestamps", "a target that has no lookup_query");
 }
 
 function checkFeatures(mode: OutputMode, config: SqlxConfig, dialect: Dialect, report: Report): void {
@@ -140,7 +140,7 @@ function checkCopyStatement(statement: Statement | undefined, report: Report): v
 function checkLookupOutput(text: string, config: SqlxConfig, report: Report): void {
   checkWithoutColumns(undefined, config, report);
   for (const option of report.enabled(WRITE_OPTIONS))
-    report.conflict(option, "lookup_query", "an output either writes or replies");
+    report.conflict(option, "lookup_query", "a target either writes or replies");
 
   const query = report.attempt("lookup_query", () => parseStatement(text, "lookup_query"));
   if (query) report.diagnostics.push(...checkLookup(query));
@@ -169,21 +169,21 @@ function checkDuplicates(mode: OutputMode, config: SqlxConfig, report: Report, c
   if (config.exactly_once && readsSnapshot && !appliesChanges && key == null)
     report.needs(
       "exactly_once",
-      "consume: capture_new on the input, or a key, because the rows of a snapshot have no position",
+      "consume: capture_new on the source, or a key, because the rows of a snapshot have no position",
     );
 
   if (policy == null) return;
   if (config.bulk_copy && policy !== "fail") report.conflict("on_conflict", "bulk_copy", "COPY only appends rows");
   if (key != null && policy === "fail") report.conflict("on_conflict", "key", "a key makes the insert an upsert");
   if (policy !== "update" && appliesChanges)
-    report.conflict("on_conflict", "an input of changes", "they update rows; set apply_changes: false to insert them");
+    report.conflict("on_conflict", "a source of changes", "they update rows; set apply_changes: false to insert them");
 }
 
 function checkLoad(mode: OutputMode, config: SqlxConfig, report: Report, context: CheckContext): void {
   if (config.exactly_once) report.conflict("load_mode", "exactly_once", "a load stores no positions in its table");
   if (mode.table === "template") report.conflict("load_mode", "a templated table", "a load writes one table");
   else if (mode.table === "source") {
-    if (!isOneTimeCopy(context)) report.needs("load_mode", "table, or an input that reads several tables once");
+    if (!isOneTimeCopy(context)) report.needs("load_mode", "table, or a source that reads several tables once");
   } else if (mode.type !== "lookup" && report.attempt("load_mode", () => loadedTable(config) === undefined))
     report.needs("load_mode", "table");
 }

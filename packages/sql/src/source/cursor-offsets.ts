@@ -15,7 +15,7 @@ const HASH_BITS = BigInt(4 * HASH_DIGITS);
 const NUMBER = /^(-?\d{1,40})(?:\.(\d{1,30}))?$/;
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|([+-]\d\d):?(\d\d)?)?)?$/;
 const ORDERED_KINDS: readonly unknown[] = ["integer", "decimal", "date", "timestamp"];
-const REMEDY = "use a unique integer or timestamp as cursor_column, or remove exactly_once and give the output a key";
+const REMEDY = "use a unique integer or timestamp as cursor_column, or remove exactly_once and give the target a key";
 
 interface CursorTable {
   readonly info: TableInfo;

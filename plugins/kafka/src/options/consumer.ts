@@ -34,7 +34,7 @@ export interface ConsumerOptions extends ConnectionOptions {
 }
 
 const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, "maxPartitionBytes");
-const autoCommit = fixed<ConsumerOptions>("false", "offsets are committed when the output has accepted the messages");
+const autoCommit = fixed<ConsumerOptions>("false", "offsets are committed when the target has accepted the messages");
 /** A partition that joins a fetch waits for the previous request. */
 const MAX_FETCH_WAIT_MS = 10_000;
 const RESETS = {

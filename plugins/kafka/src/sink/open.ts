@@ -41,7 +41,7 @@ export async function openPublisher(
   isReopened: boolean,
 ): Promise<Publisher> {
   if (config.transactional_id != null && context.path !== "output") {
-    const reason = "the output is nested in another endpoint";
+    const reason = "the target is nested in another endpoint";
     throw kafkaErrors.TRANSACTION_INPUT({ id: config.transactional_id, reason });
   }
   const topic = topicsOf(config, context.route)[0]!;

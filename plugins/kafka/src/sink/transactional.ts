@@ -136,7 +136,7 @@ export class TransactionalPublisher implements Publisher, TransactionSink {
   private sourceOf(): TransactionSource {
     const { source } = this.link;
     if (!source) {
-      const reason = "the route's input is not a Kafka consumer group";
+      const reason = "the route's source is not a Kafka consumer group";
       throw kafkaErrors.TRANSACTION_INPUT({ id: this.id, reason });
     }
     const { clusterId } = this.records.producer.client;

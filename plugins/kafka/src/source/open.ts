@@ -16,7 +16,7 @@ const SUBSCRIBER_GROUP = sessionKey<string>("kafka subscriber group");
 /** Connects and starts to join the group. */
 export async function openConsumer(config: KafkaConfig, context: OpenContext): Promise<Consumer> {
   if (config.until != null && !context.drain) {
-    const reason = "an input with `until` cannot follow its topic";
+    const reason = "a source with `until` cannot follow its topic";
     throw errors.INVALID_CONFIG(
       { target: "kafka", reason },
       { hint: "set exit_on_empty: true", copyHint: "omit --follow" },

@@ -73,7 +73,7 @@ export const postgresCdc = defineEndpoint<CdcConfig>({
     resumesByDefault: (written) => selectsChangedTables(written) && written["temporary_slot"] !== true,
     resume(written, id, store) {
       if (written["temporary_slot"] === true)
-        throw invalidConfig("this input cannot resume: temporary_slot: true stores no position");
+        throw invalidConfig("this source cannot resume: temporary_slot: true stores no position");
       if (id === undefined) return written;
       const needsStore = selectsChangedTables(written) || isRoutePosition(id);
       if (!needsStore) return { slot_name: slotFor(id), ...written };

@@ -99,7 +99,7 @@ export class Topic {
   private modeError(current: string, requested: string): Error {
     return errors.INVALID_CONFIG(
       { target: topicTarget(this), reason: `it is a ${current} in this bridge and cannot also be a ${requested}` },
-      { hint: "use the same `subscribe_mode` on every input of the topic, or another topic" },
+      { hint: "use the same `subscribe_mode` on every source of the topic, or another topic" },
     );
   }
 

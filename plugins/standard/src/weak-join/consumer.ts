@@ -98,7 +98,7 @@ export class JoinConsumer implements Consumer {
     if (groups.messages + ready.length > 0 && this.survivesReconnect) {
       const subject = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
       const reason = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
-      const text = `${subject} ${reason}, and lost unless the input is opened again`;
+      const text = `${subject} ${reason}, and lost unless the source is opened again`;
       this.context.log.warn(`weak_join: ${text}`);
     }
     await this.inner.close();

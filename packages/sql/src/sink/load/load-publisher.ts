@@ -60,7 +60,9 @@ interface PublisherSetup extends Pick<TableSetup, "config" | "context" | "target
 export function loadPublisher(load: TableLoad, setup: PublisherSetup): Publisher {
   const { config, context, target } = setup;
   if (!context.acks.load)
-    throw invalidConfig(`load_mode needs the output of a drain, so it cannot write to ${target} here`);
+    throw invalidConfig(
+      `load_mode applies only to the route's target in a run with --drain, so it cannot write to ${target} here`,
+    );
 
   let isEmpty = true;
   let failure: unknown;

@@ -129,7 +129,7 @@ export class TableCreator {
     });
     const missing = primaryKey.find((key) => !columns.some(({ name }) => name === key));
     if (missing !== undefined && describedFields.length > 0 && !this.fields.source!.partial)
-      throw errors.DEFINITION({ target, reason: `the input has no field for the key column ${missing}` });
+      throw errors.DEFINITION({ target, reason: `the source has no field for the key column ${missing}` });
     if (missing !== undefined || columns.length === 0) return [];
     const { extra_column: extra } = config;
     if (extra != null && !columns.some(({ name }) => name === extra))

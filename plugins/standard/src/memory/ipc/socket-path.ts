@@ -66,7 +66,7 @@ export async function resolveConnectPath(
   throw noConsumer(address.url, `there is no socket at ${locations.map(({ path }) => path).join(", ")}`);
 }
 
-export const START_CONSUMER_HINT = "start the route that reads it first: the input listens, the output connects";
+export const START_CONSUMER_HINT = "start the route that reads it first: the source listens, the target connects";
 
 export function noConsumer(target: string, reason: string, cause?: unknown): Error {
   return errors.CONNECT_FAILED({ target, reason }, { cause, hint: START_CONSUMER_HINT });
