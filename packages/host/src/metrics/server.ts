@@ -21,8 +21,8 @@ interface MetricsSource {
 
 /**
  * Serves `/metrics` and the probes. If the default address is unavailable, it only logs a warning.
- * @returns A function that closes the server.
  * @param isQuiet Logs the address, or that the default one is in use, only at the debug level.
+ * @returns A function that closes the server.
  * @throws A `config` error if the `configured` address is invalid or cannot be bound.
  */
 export async function startMetricsServer(
