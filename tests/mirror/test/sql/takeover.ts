@@ -66,7 +66,11 @@ async function createPair(server: Server, { kind, delayMs = 0, endsLease }: Take
     caughtUp,
     /** Suspends the leader, lets a standby write newer values, and expects that the resumed leader does not change them. */
     async takeOver(whileSuspended?: () => Promise<unknown>): Promise<void> {
+      // SQLite has no server that ends the transaction of a suspended process, so suspend the leader outside of one.
+      if (server === "sqlite") await target.query("BEGIN IMMEDIATE");
       process.kill(leader.pid!, "SIGSTOP");
+      if (server === "sqlite") await target.query("ROLLBACK");
+
       await whileSuspended?.();
       await source.query("UPDATE t SET v = 2");
       await source.query(`DELETE FROM t WHERE id = ${ROWS}`);
