@@ -34,6 +34,8 @@ const INVALID = "MQB_INVALID_CONFIG";
 const NO_EFFECT = "MQB_CONFIG_NO_EFFECT";
 
 type Code = keyof typeof problemCodes | typeof INVALID | typeof NO_EFFECT;
+const ON_SIDE = { input: "on a source", output: "on a target" };
+
 type Report = (level: Diagnostic["level"], code: Code, field: keyof Config, message: string, hint?: string) => void;
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
@@ -58,7 +60,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   if (location.provider !== "s3") unused("region", "except on S3");
   if (location.provider === "local") unused("endpoint", "on a local directory");
   const otherSide = context.side === "input" ? [...OUTPUT_ONLY, ...rollingOptionsOf(config)] : INPUT_ONLY;
-  for (const field of otherSide) unused(field, context.side === "input" ? "on a source" : "on a target");
+  for (const field of otherSide) unused(field, ON_SIDE[context.side]);
   if (context.side === "output") {
     diagnostics.push(...checkPartitions(config));
     checkSink(config, context, report);
