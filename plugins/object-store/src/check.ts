@@ -32,10 +32,9 @@ const OUTPUT_ONLY = [
 ] as const;
 const INVALID = "MQB_INVALID_CONFIG";
 const NO_EFFECT = "MQB_CONFIG_NO_EFFECT";
-
-type Code = keyof typeof problemCodes | typeof INVALID | typeof NO_EFFECT;
 const ON_SIDE = { input: "on a source", output: "on a target" };
 
+type Code = keyof typeof problemCodes | typeof INVALID | typeof NO_EFFECT;
 type Report = (level: Diagnostic["level"], code: Code, field: keyof Config, message: string, hint?: string) => void;
 
 export function check(config: Config, context: CheckContext): Diagnostic[] {
@@ -54,7 +53,7 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
   };
   if (config.format !== "csv" && !config.infer_format) unused("csv", "without format: csv");
   if (config.format !== "parquet") unused("schema", "without format: parquet");
-  else if (context.side === "input") unused("schema", "on a source");
+  else if (context.side === "input") unused("schema", ON_SIDE.input);
   if (config.format === "parquet" || config.format === "json_array")
     unused("delimiter", `with format: ${config.format}`);
   if (location.provider !== "s3") unused("region", "except on S3");
