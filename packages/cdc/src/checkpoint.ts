@@ -246,7 +246,7 @@ export class ChangeCheckpoint {
     const { key } = this.setup;
     const keys = [key, ...["server", ...DOCUMENTS].map((name) => `${key}:${name}`)];
     for (const entry of await this.store.getMany(keys)) {
-      if (entry) checkCheckpointFormat(Buffer.from(entry.value).toString("utf8"), entry.key);
+      if (entry) checkCheckpointFormat(Buffer.from(entry.value).toString("utf8"), entry.key, this.setup);
     }
   }
 
@@ -254,11 +254,11 @@ export class ChangeCheckpoint {
     const [entry] = await this.store.getMany([this.setup.key + suffix]);
     if (!entry) return undefined;
     const text = Buffer.from(entry.value).toString("utf8");
-    checkCheckpointFormat(text, entry.key);
+    checkCheckpointFormat(text, entry.key, this.setup);
     // Older versions of mq-bridge store the bare position.
     if (!text.startsWith("{")) return { value: text, updated_at_ms: 0 };
     const { mqb_checkpoint: version, source, value, updated_at_ms: at, lease } = this.parse<Partial<Envelope>>(text);
-    if (version !== 1 || typeof source !== "string" || (typeof value !== "string" && !lease))
+    if (version === undefined || typeof source !== "string" || (typeof value !== "string" && !lease))
       throw this.invalid("it is not an mqb checkpoint");
     if (source !== this.setup.source) throw this.invalid(`it belongs to ${source}, not to ${this.setup.source}`);
     if (value === undefined) return undefined;

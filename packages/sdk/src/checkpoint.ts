@@ -5,7 +5,7 @@ import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 import { isCopyPosition, isRouteKey, isRoutePosition, parseCopyKey } from "./position/names.ts";
 import { StoredFormat } from "./stored-format.ts";
 
-/** Covers the position, its detail and its lease. */
+/** Covers the position, its detail and its lease, unless the source has a format of its own. */
 const FORMAT = new StoredFormat(1);
 
 /** String values by key: a state store, or a table in the source's own database. */
@@ -30,6 +30,8 @@ export interface CheckpointOptions {
    * does not start if it has changed.
    */
   readonly location?: string | undefined;
+  /** The version of the value and its detail. Raise it when an older release would misread them. Default: version 1. */
+  readonly format?: StoredFormat;
   /** Called on first use. */
   open(): Promise<CheckpointStorage>;
   /**
@@ -92,7 +94,7 @@ export function stateStorage(store: StateStore): CheckpointStorage {
  * value written by an older version is also read. While a route holds the checkpoint, the record also has a `lease`.
  */
 export function storedCheckpoint(options: CheckpointOptions, now: () => number): StoredCheckpoint {
-  const { key, source } = options;
+  const { key, source, format = FORMAT } = options;
   const isOfRoute = isRouteKey(key);
   const location = isOfRoute ? options.location : undefined;
   const copy = parseCopyKey(key);
@@ -110,7 +112,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const storage = (): Promise<CheckpointStorage> => (opening ??= options.open());
   const decode = (text: string | undefined): Partial<Envelope> => {
     if (text === undefined) return {};
-    checkCheckpointFormat(text, key);
+    checkCheckpointFormat(text, key, options);
     const envelope = parseEnvelope(text, key) ?? { source, value: text };
     // A route checks in `acquire`, so that its position can still be shown and confirmed.
     if (envelope.source !== source && !isOfRoute)
@@ -123,10 +125,11 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     compareAndSet: async (expected, value) => await (await storage()).compareAndSet(key, expected, value),
     holderOf: (text) => decode(text).lease,
     withHolder(text, holder) {
-      const { value, detail, updated_at_ms } = decode(text);
+      const { mqb_checkpoint: version = FORMAT.version, value, detail, updated_at_ms } = decode(text);
       if (value === undefined && holder === undefined) return undefined;
       return JSON.stringify({
-        mqb_checkpoint: FORMAT.version,
+        // Keep the version of a stored position, which a lease does not change.
+        mqb_checkpoint: value === undefined ? format.version : version,
         source,
         location,
         value,
@@ -150,7 +153,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     async write(value, detail) {
       if (isDryRun) return;
       const text = JSON.stringify({
-        mqb_checkpoint: FORMAT.version,
+        mqb_checkpoint: format.version,
         source,
         location,
         value: parse(value),
@@ -171,7 +174,8 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     },
     async acquire(context) {
       if (isOfRoute) rejectOtherSource(decode(await record.read()), options, context.route);
-      if (copy && decode(await record.read()).value === undefined) await rejectOtherHost(await storage(), copy.job);
+      if (copy && decode(await record.read()).value === undefined)
+        await rejectOtherHost(await storage(), copy.job, format);
 
       // A dry run in the process of the running route would otherwise take its lease.
       isDryRun = context.readOnly === true;
@@ -203,11 +207,11 @@ function jobKey(job: string): string {
 }
 
 /** Only the user knows whether two host names are one server, and either guess would repeat or skip messages. */
-async function rejectOtherHost(storage: CheckpointStorage, job: string): Promise<void> {
+async function rejectOtherHost(storage: CheckpointStorage, job: string, format: StoredFormat): Promise<void> {
   const valueAt = async (key: string) => {
     const text = await storage.read(key);
     if (text === undefined) return undefined;
-    checkCheckpointFormat(text, key);
+    checkCheckpointFormat(text, key, { format });
     return parseEnvelope(text, key)?.value;
   };
 
@@ -219,6 +223,7 @@ async function rejectOtherHost(storage: CheckpointStorage, job: string): Promise
 }
 
 interface Envelope {
+  readonly mqb_checkpoint?: unknown;
   readonly source: string;
   readonly location?: string | undefined;
   /** Absent until the holder of the lease has stored a position. */
@@ -229,20 +234,28 @@ interface Envelope {
 }
 
 /** @throws One of `storeErrors` if the record of a checkpoint has lost its header, or was written by a newer release. */
-export function checkCheckpointFormat(text: string, key: string): void {
+export function checkCheckpointFormat(
+  text: string,
+  key: string,
+  { source, format = FORMAT }: Partial<Pick<CheckpointOptions, "source" | "format">>,
+): void {
   const store = `the checkpoint "${key}"`;
   // Only mq-bridge has stored bare values, and never under a name that mqb derives.
   const needsEnvelope = isRouteKey(key) || isCopyPosition(key);
   if (text === "" || (needsEnvelope && !text.startsWith("{"))) throw storeErrors.HEADER_LOST({ store });
 
   const record = tryParseJson(text);
-  if (isMap(record)) FORMAT.check(store, record["mqb_checkpoint"]);
+  if (!isMap(record)) return;
+
+  // Each kind of source counts its own versions. The position of another source is rejected for that, and can be reset.
+  const isOfOtherSource = source !== undefined && typeof record["source"] === "string" && record["source"] !== source;
+  if (!isOfOtherSource) format.check(store, record["mqb_checkpoint"]);
 }
 
 /** Returns `undefined` for a bare value, which may itself be JSON, as a MongoDB resume token is. */
 function parseEnvelope(text: string, id: string): Envelope | undefined {
   if (!text.startsWith("{")) return undefined;
-  let parsed: Partial<Envelope> & { readonly mqb_checkpoint?: unknown };
+  let parsed: Partial<Envelope>;
   try {
     parsed = JSON.parse(text) as typeof parsed;
   } catch (cause) {

@@ -5,10 +5,11 @@ import { type FileConfig, modeOf, pathOf } from "../config.ts";
 import { kindOf, listSource, selectionOf } from "./file-list.ts";
 import { versionOf } from "./follow/followed-file.ts";
 import type { FoundFile } from "./follow/listing.ts";
-import type { FilePosition, StoredPosition } from "./follow/position.ts";
+import type { FilePosition } from "./follow/position.ts";
 import { OffsetFile } from "./offset-file.ts";
 import { SCANNER, STATE } from "./open.ts";
 import { FILES, isReadOnce } from "./open-source.ts";
+import type { StartPosition } from "./position-store.ts";
 import { isStdin } from "./stream-input.ts";
 
 /** Measures the bytes after the acknowledged offsets of the files that match. */
@@ -50,7 +51,7 @@ async function bytesLeft(config: FileConfig, context: OpenContext): Promise<numb
   return matches.reduce((sum, match) => sum + bytesAfter(known.get(String(match.stats.ino)) ?? bare, match), 0);
 }
 
-async function positionOf(config: FileConfig, context: OpenContext): Promise<StoredPosition | undefined> {
+async function positionOf(config: FileConfig, context: OpenContext): Promise<StartPosition | undefined> {
   const { session } = context;
   const acked = session.get(SCANNER)?.table.position ?? session.get(STATE)?.position;
   if (acked || config.checkpoint_store != null || modeOf(config) !== "group_subscribe") return acked;

@@ -1,26 +1,20 @@
 import { constants } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type Logger, StoredFormat } from "@mqb/sdk";
+import type { Logger } from "@mqb/sdk";
 import { PRIVATE_MODES, storeErrors } from "@mqb/sdk/unstable";
 import { replaceFile } from "@mqb/state";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, sync, write } from "../fs-calls.ts";
-import {
-  currentFile,
-  type Position,
-  type PositionStore,
-  parsePosition,
-  type StoredPosition,
-} from "./follow/position.ts";
-
-/** Covers both files. It is stored in the second, because mq-bridge reads the first. */
-const FORMAT = new StoredFormat(1);
+import { currentFile, POSITION_FORMAT, type Position, parsePosition } from "./follow/position.ts";
+import { type Identity, parseIdentity } from "./migrate/identity.ts";
+import type { PositionStore, StartPosition } from "./position-store.ts";
 
 /**
  * The position of a group. `<path>.<group>.offset` has the offset in the current file as 20 decimal digits, overwritten with
  * one write, as in mq-bridge. `<path>.<group>.offset.id` lists the files. Replacing that takes longer, so it is not written
- * while only the current offset advances, and the digits take precedence.
+ * while only the current offset advances, and the digits take precedence. The list has the version of both files, because
+ * mq-bridge reads the digits.
  */
 export class OffsetFile implements PositionStore {
   private readonly path: string;
@@ -58,13 +52,13 @@ export class OffsetFile implements PositionStore {
     }
   }
 
-  async load(): Promise<StoredPosition | undefined> {
+  async load(): Promise<StartPosition | undefined> {
     await this.checkUsable();
     return await this.read();
   }
 
   /** Returns the stored position, or undefined if it is missing. Rejects with one of `storeErrors`. */
-  async read(): Promise<StoredPosition | undefined> {
+  async read(): Promise<StartPosition | undefined> {
     const text = await readIfExists(this.path);
     const position = await this.readList();
 
@@ -79,6 +73,8 @@ export class OffsetFile implements PositionStore {
       throw storeErrors.HEADER_LOST({ store: `the position file ${this.path}` });
 
     const offset = Number(text);
+    if (position && "ino" in position) return { offset, identity: position };
+
     const current = position && currentFile(position);
     if (!current) return position && offset === 0 ? position : { offset };
     if (current.offset !== offset)
@@ -113,19 +109,22 @@ export class OffsetFile implements PositionStore {
     }
   }
 
-  private async readList(): Promise<Position | undefined> {
+  private async readList(): Promise<Position | Identity | undefined> {
     const store = `the position file ${this.idPath}`;
     const text = await readIfExists(this.idPath);
     if (text === undefined) return undefined;
 
-    FORMAT.parse(store, text);
-    this.written = parsePosition(text);
-    if (!this.written) throw storeErrors.HEADER_LOST({ store });
-    return structuredClone(this.written);
+    POSITION_FORMAT.parse(store, text);
+    const position = parsePosition(text);
+    const list = position ?? parseIdentity(text);
+    if (!list) throw storeErrors.HEADER_LOST({ store });
+
+    this.written = structuredClone(position);
+    return list;
   }
 
   private async writeList(position: Position): Promise<void> {
-    await replaceFile(this.idPath, FORMAT.stringify(position), PRIVATE_MODES.file);
+    await replaceFile(this.idPath, POSITION_FORMAT.stringify(position), PRIVATE_MODES.file);
     this.written = position;
     this.unwritten = undefined;
   }

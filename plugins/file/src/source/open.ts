@@ -18,10 +18,11 @@ import { FileTable, type TableOptions } from "./follow/file-table.ts";
 import { Follower, type FollowerHooks, type RunState } from "./follow/follower.ts";
 import { FileFormats } from "./follow/formats.ts";
 import type { Selection } from "./follow/listing.ts";
-import type { Position, PositionStore, StoredPosition } from "./follow/position.ts";
+import type { Position } from "./follow/position.ts";
 import { HEAD_BYTES, MAX_PREFIX_BYTES } from "./follow/prefix-checksum.ts";
 import { Scanner } from "./follow/scanner.ts";
 import { OffsetFile } from "./offset-file.ts";
+import { migrate, type PositionStore, type StartPosition, type StoredPosition } from "./position-store.ts";
 import { checkpointInStore, StoredOffset } from "./stored-offset.ts";
 
 /** While more acks follow, the position of a table with more files is only saved at each scan. */
@@ -190,8 +191,9 @@ class FileSource implements FollowerHooks {
       return previous;
     }
 
-    const start = state.position ?? stored;
-    const table = new FileTable(start && "files" in start ? start : undefined, this.tableOptions());
+    const options = this.tableOptions();
+    const start = state.position ?? (stored && (await migrate(stored, context.baseDir, options)));
+    const table = new FileTable(start && "files" in start ? start : undefined, options);
     const scanner = new Scanner(table, () => {
       state.position = table.position;
     });
@@ -229,7 +231,7 @@ class FileSource implements FollowerHooks {
   }
 
   /** Runs the first scan, and applies a bare offset or `read_from_tail` to the file at the path. */
-  private async startTable(scanner: Scanner, start: StoredPosition | undefined): Promise<void> {
+  private async startTable(scanner: Scanner, start: StartPosition | undefined): Promise<void> {
     const { config, context } = this;
     const { table } = scanner;
     await scanner.scan();

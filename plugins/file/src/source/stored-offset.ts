@@ -9,13 +9,10 @@ import {
 } from "@mqb/sdk";
 import { checkpointErrors, checkpointHolder } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
-import {
-  currentFile,
-  type Position,
-  type PositionStore,
-  parsePosition,
-  type StoredPosition,
-} from "./follow/position.ts";
+import { currentFile, POSITION_FORMAT, type Position, parsePosition } from "./follow/position.ts";
+import { parseBookmarks } from "./migrate/bookmarks.ts";
+import { parseIdentity } from "./migrate/identity.ts";
+import type { PositionStore, StoredPosition } from "./position-store.ts";
 
 /** The position in `checkpoint_store`. Its value is the number of acknowledged bytes, and its detail lists the files. */
 export function checkpointInStore(config: FileConfig, context: CheckpointContext): Checkpoint | undefined {
@@ -24,7 +21,8 @@ export function checkpointInStore(config: FileConfig, context: CheckpointContext
 
   const path = pathOf(config, context);
   const open = async () => stateStorage(await context.openStore(store, { purpose: "checkpoint", namespace: "file" }));
-  return storedCheckpoint({ key: checkpointKey(path, id), source: `file:${path}`, open }, () => context.clock.now());
+  const options = { key: checkpointKey(path, id), source: `file:${path}`, format: POSITION_FORMAT, open };
+  return storedCheckpoint(options, () => context.clock.now());
 }
 
 /** Takes the place of an `OffsetFile` if the source has a `checkpoint_store`. */
@@ -48,7 +46,8 @@ export class StoredOffset implements PositionStore {
     const position = stored && this.parse(stored.value, stored.detail);
 
     const { group_id: id, read_from_tail: startsAtEnd } = this.config;
-    const resumes = this.isFileSet ? "at the checkpoint" : `after byte ${offsetOf(stored?.value)}`;
+    const offset = this.isFileSet ? undefined : offsetOf(stored?.value);
+    const resumes = offset === undefined ? "at the checkpoint" : `after byte ${offset}`;
     const first = startsAtEnd ? "the end" : "the beginning";
     logStart(this.context, checkpointHolder(String(id)), position && resumes, first);
     return position;
@@ -66,16 +65,16 @@ export class StoredOffset implements PositionStore {
 
   private parse(value: string, detail: string | undefined): StoredPosition {
     const invalid = (reason: string): Error => checkpointErrors.INVALID({ id: this.checkpoint.source, reason });
-    if (detail !== undefined) {
-      const position = parsePosition(detail);
-      if (!position) throw invalid("its list of files is damaged");
-      return position;
-    }
+    const position = detail === undefined ? undefined : (parsePosition(detail) ?? parseBookmarks(detail));
+    if (position) return position;
+
+    const identity = detail === undefined ? undefined : parseIdentity(detail);
+    if (detail !== undefined && !identity) throw invalid("its list of files is damaged");
 
     const offset = offsetOf(value);
     if (offset === undefined) throw invalid("expected a number of bytes, such as int:0");
     if (offset > 0 && this.isFileSet) throw invalid("a folder or pattern can only be set to its beginning, int:0");
-    return { offset };
+    return identity ? { offset, identity } : { offset };
   }
 }
 

@@ -1,6 +1,12 @@
-import { tryParseJson } from "@mqb/sdk";
+import { StoredFormat, tryParseJson } from "@mqb/sdk";
 import * as z from "zod";
 import { EMPTY_PREFIX } from "./prefix-checksum.ts";
+
+/**
+ * The version of a position, in a `checkpoint_store` and in an `.offset.id` file. Version 1 is either a `Position` too,
+ * or one of the layouts that `../migrate` converts.
+ */
+export const POSITION_FORMAT: StoredFormat = new StoredFormat(2);
 
 const count = z.int().min(0);
 
@@ -10,9 +16,11 @@ const progressSchema = z.object({
   /** The number of records. Absent if reading began in the middle of the file. */
   records: count.optional(),
   /** Covers the contents up to `offset`, or those of a document as far as they were read. */
-  checksum: z.object({ length: count, crc32: count, head: count }),
+  checksum: z.object({ length: count, crc32: count, head: count.optional() }),
   /** Set if the last record had no delimiter: the offset at which it starts. */
   lastRecordAt: count.optional(),
+  /** In a migrated position: the number of records after `offset` that were delivered too. `records` includes them. */
+  skip: count.optional(),
 });
 
 const fileSchema = progressSchema.extend({
@@ -40,18 +48,6 @@ export type FilePosition = z.output<typeof fileSchema>;
 export type Position = z.output<typeof positionSchema>;
 
 export const NOT_STARTED: Progress = { offset: 0, records: 0, checksum: EMPTY_PREFIX };
-
-/** What a store holds. mq-bridge and `mqb checkpoint set` store only an offset in the file at the path. */
-export type StoredPosition = Position | { readonly offset: number };
-
-/** Keeps a position between runs. All methods reject with coded errors. */
-export interface PositionStore {
-  /** Takes the lease, if there is one, and returns the stored position. */
-  load(): Promise<StoredPosition | undefined>;
-  /** Calls never overlap. */
-  save(position: Position): Promise<void>;
-  close(): Promise<void>;
-}
 
 /** Returns `undefined` if the text is not a position. */
 export function parsePosition(text: string): Position | undefined {

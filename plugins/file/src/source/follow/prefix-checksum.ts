@@ -12,8 +12,8 @@ export const HEAD_BYTES = 4096;
 export interface PrefixChecksum {
   readonly length: number;
   readonly crc32: number;
-  /** The CRC-32 of up to `HEAD_BYTES` of those bytes. */
-  readonly head: number;
+  /** The CRC-32 of up to `HEAD_BYTES` of those bytes. A migrated checksum of more bytes than that lacks it. */
+  readonly head?: number | undefined;
 }
 
 export const EMPTY_PREFIX: PrefixChecksum = { length: 0, crc32: 0, head: 0 };
@@ -39,5 +39,6 @@ export function extended(checksum: PrefixChecksum, bytes: Buffer, offset: number
 
 /** Whether a file whose first `HEAD_BYTES` are `head` may have the bytes of the checksum. */
 export function hasHead(checksum: PrefixChecksum, head: Buffer): boolean {
+  if (checksum.head === undefined) return true;
   return crc32(head.subarray(0, Math.min(checksum.length, HEAD_BYTES))) === checksum.head;
 }

@@ -15,6 +15,8 @@ const MIN_READ_BYTES = 4096;
 export interface StoredBytes {
   readonly fd: number;
   readonly packing: Packing;
+  /** Only so many stored bytes are read. Default: all. */
+  readonly storedLength?: number;
 }
 
 /** The milliseconds that must pass between two comparisons of a followed file with its checksum. */
@@ -57,11 +59,12 @@ export async function countMatches(file: StoredBytes, checksums: readonly Prefix
 }
 
 /** Yields the first `length` bytes after decompression. Damaged or incomplete data ends the contents early. */
-export async function* readContents({ fd, packing }: StoredBytes, length: number): AsyncGenerator<Buffer> {
+export async function* readContents(file: StoredBytes, length: number): AsyncGenerator<Buffer> {
+  const { fd, packing, storedLength = Infinity } = file;
   async function* readStored(): AsyncGenerator<Buffer> {
     const size = Math.min(CHUNK_BYTES, Math.max(length, MIN_READ_BYTES));
     for (let position = 0; ; position += size) {
-      const bytes = await readAt(fd, position, size);
+      const bytes = await readAt(fd, position, Math.min(size, storedLength - position));
       if (bytes.length > 0) yield bytes;
       if (bytes.length < size) return;
     }

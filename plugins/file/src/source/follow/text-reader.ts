@@ -43,7 +43,7 @@ export class TextReader implements FileReader {
   private readonly decoder: RecordDecoder;
   private readonly chunks: ChunkDecoder;
   private readonly isDocument: boolean;
-  /** The number of delivered items of a document that are still to skip. */
+  /** The number of delivered records that are still to skip. */
   private skip: number;
   /** The offsets of the first byte that the decoder has received, and after the last. */
   private readonly startOffset: number;
@@ -81,14 +81,14 @@ export class TextReader implements FileReader {
     input: ByteInput,
     decoder: RecordDecoder,
   ) {
-    const { offset, records = 0, checksum } = file.delivered;
+    const { offset, records = 0, skip = 0, checksum } = file.delivered;
     this.file = file;
     this.options = options;
     this.format = format;
     this.isDocument = isDocument;
     this.decoder = decoder;
     this.chunks = new ChunkDecoder(input, decoder, (bytes) => this.remember(bytes));
-    this.skip = isDocument ? records : 0;
+    this.skip = isDocument ? records : skip;
     this.startOffset = this.fedOffset = offset;
     this.fedChecksum = checksum;
   }
@@ -125,6 +125,7 @@ export class TextReader implements FileReader {
       const count = decoded.oversize ? 1 : decoded.batch.length;
       if (count > 0 && this.skip === 0) return this.toRecords(decoded, count);
       this.skip -= count;
+      if (count > 0 && !this.isDocument) this.passSkipped(decoded, count);
       decoded.release?.();
     }
   }
@@ -169,6 +170,13 @@ export class TextReader implements FileReader {
     if (!isDocument && this.chunks.endedWithinRecord && decoded.offset === this.fedOffset)
       end = { ...end, lastRecordAt: count > 1 ? decoded.offsetAfter(count - 2) : before.offset };
     return { ...decoded, end, progressAfter: (taken) => progressAt(decoded.offsetAfter(taken - 1), taken) };
+  }
+
+  /** Moves the offset past records that a migrated position counts as delivered. */
+  private passSkipped(decoded: DecodedBatch, count: number): void {
+    const { file, skip } = this;
+    const { records } = file.delivered;
+    file.reset({ ...this.toRecords(decoded, count).end, records, skip: skip > 0 ? skip : undefined });
   }
 
   private takeUndelivered(length: number): Buffer {
