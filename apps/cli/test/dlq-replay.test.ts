@@ -441,3 +441,38 @@ describe("in mq-bridge's syntax", () => {
     expect(await replay("stopped")).toEqual([ORDER]);
   });
 });
+
+describe("a letter of release 0.1.0", () => {
+  /** Writes the letter of a failure in `step`. It records no progress. */
+  function writeLetter(step: string, path = "dead_letter"): void {
+    const metadata = { "mq_bridge.dlq.route": "r", "mqb.dlq.step": step, "mqb.dlq.path": path };
+    folder.write("dead.jsonl", `${JSON.stringify({ message_id: "1", payload: JSON.stringify(ORDER), metadata })}\n`);
+  }
+
+  it.each([
+    ["output", { steps: [HASH], ...under("out.jsonl", FIXED) }, [{ ...ORDER, t: 6 }]],
+    ["handler", { steps: [HASH], handler: "./handler.mjs" }, [{ ...ORDER, handled: 1 }]],
+  ])("that failed in the %s continues there", async (step, route, expected) => {
+    folder.write("handler.mjs", HANDLER);
+    writeLetter(step);
+    configure(route);
+    expect(await replay("stopped")).toEqual(expected);
+  });
+
+  it.each([
+    ["in an unknown step of the source", "input", undefined, { steps: [REMOVE] }, "does not record the steps"],
+    ["in a handler that the configuration lacks", "handler", undefined, {}, "has not passed the route's handler"],
+    [
+      "in a dlq, which may have wrapped the handler",
+      "output",
+      "output.middlewares[0]",
+      withDlq({ handler: "./handler.mjs", steps: [DLQ] }),
+      "the letter of a dlq cannot reach",
+    ],
+  ])("that failed %s is kept", async (_, step, path, route, reason) => {
+    folder.write("handler.mjs", HANDLER);
+    writeLetter(step, path);
+    configure(route);
+    expect(await replay("stopped")).toContain(reason);
+  });
+});

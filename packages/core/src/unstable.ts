@@ -43,7 +43,7 @@ export { markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
-export { progressOf, sourceMetadataOf, redeliveryKey } from "./route/failure/letter-format.ts";
+export { LETTER_VERSION, progressOf, sourceMetadataOf, redeliveryKey } from "./route/failure/letter-format.ts";
 export { HANDLER, optionsDigest, type PlannedStep, stepId, stepsBefore } from "./route/failure/passed-steps.ts";
 export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";

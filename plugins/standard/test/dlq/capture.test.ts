@@ -42,6 +42,7 @@ it("adds the error, route and time, and preserves the rest of the message", asyn
       "mq_bridge.dlq.route": "orders",
       "mq_bridge.dlq.timestamp_ms": String(clock.now()),
       "mqb.dlq.code": rejected.code,
+      "mqb.dlq.format": "2",
       "mqb.dlq.attempts": "1",
       "mqb.dlq.step": "output",
       "mqb.dlq.path": expect.any(String),

@@ -13,6 +13,8 @@ export const DEAD_LETTER = {
   route: "mq_bridge.dlq.route",
   /** Unix milliseconds. */
   time: "mq_bridge.dlq.timestamp_ms",
+  /** The version of a letter, or of an entry in the journal of replays. Version 1 omits it, as mq-bridge does. */
+  format: "mqb.dlq.format",
   /** The code of the root cause, if it has one. */
   code: "mqb.dlq.code",
   attempts: "mqb.dlq.attempts",
@@ -35,6 +37,9 @@ export const DEAD_LETTER = {
   /** The names of the metadata from which credentials were removed, separated by commas. */
   redacted: "mqb.dlq.redacted",
 } as const;
+
+/** The value of `DEAD_LETTER.format` that this release writes. */
+export const LETTER_VERSION = 2;
 
 /** Where and when a letter is written. */
 interface LetterOrigin {
@@ -67,6 +72,7 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
     [DEAD_LETTER.error]: origin.redact(failureText(error)),
     [DEAD_LETTER.route]: origin.route,
     [DEAD_LETTER.time]: String(origin.time),
+    [DEAD_LETTER.format]: String(LETTER_VERSION),
     [DEAD_LETTER.code]: rootCode(error),
     [DEAD_LETTER.attempts]: String(attempts),
     [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : location && origin.redact(location),

@@ -12,7 +12,7 @@ import {
   type Publisher,
   reject,
 } from "@mqb/core/plugin";
-import { writesLetterRecords } from "@mqb/core/unstable";
+import { LETTER_VERSION, writesLetterRecords } from "@mqb/core/unstable";
 import { StoredFormat } from "@mqb/sdk";
 import {
   type ConsumingQueue,
@@ -26,10 +26,9 @@ import { storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
 import { hostErrors } from "../../errors.ts";
+import { hashesOf } from "./letter-id.ts";
 
-const FORMAT = new StoredFormat(1);
-/** The metadata that has the version of a letter or a journal entry. Version 1 omits it, as mq-bridge does. */
-const FORMAT_KEY = "mqb.dlq.format";
+const FORMAT = new StoredFormat(LETTER_VERSION);
 
 /** Names the log, next to the dead letters, that records which of them were replayed or discarded. */
 const JOURNAL_SUFFIX = ".replayed";
@@ -54,6 +53,8 @@ export interface Capture {
 
 export interface Letter {
   readonly id: string;
+  /** `id`, and the one that another release has given the letter. */
+  readonly journalIds: readonly string[];
   readonly message: Message;
 }
 
@@ -113,11 +114,15 @@ export abstract class DeadLetterQueue {
     return (stored) => {
       const message = stored.metadata.has(DEAD_LETTER.route) ? stored : fromLetterRecord(stored);
       if (message?.metadata.get(DEAD_LETTER.route) !== this.route) return undefined;
-      FORMAT.check(`a dead letter of route ${this.route}`, message.metadata.get(FORMAT_KEY));
-      const hash = hashOf(message);
+      FORMAT.check(`a dead letter of route ${this.route}`, message.metadata.get(DEAD_LETTER.format));
+
+      const hashes = hashesOf(message);
+      const [hash] = hashes;
       const occurrence = (occurrences.get(hash) ?? 0) + 1;
-      if (isIndexed(hash)) this.assertFits(occurrences.set(hash, occurrence));
-      return { id: occurrence === 1 ? hash : `${hash}-${occurrence}`, message };
+      if (hashes.some(isIndexed)) this.assertFits(occurrences.set(hash, occurrence));
+
+      const suffix = occurrence === 1 ? "" : `-${occurrence}`;
+      return { id: hash + suffix, journalIds: hashes.map((other) => other + suffix), message };
     };
   }
 
@@ -236,7 +241,7 @@ export class LetterLog extends DeadLetterQueue {
       for (const stored of messages) {
         isEmpty = false;
         const entry = this.journal.payloadOnly ? fromLetterRecord(stored) : stored;
-        FORMAT.check(store, entry?.metadata.get(FORMAT_KEY));
+        FORMAT.check(store, entry?.metadata.get(DEAD_LETTER.format));
         hasHeader ||= entry?.text() === JOURNAL_HEADER;
         for (const id of entry?.text().split(" ") ?? []) if (LETTER_ID.test(id)) this.assertFits(ids.add(id));
       }
@@ -248,7 +253,7 @@ export class LetterLog extends DeadLetterQueue {
   }
 
   private async append(journal: Publisher, text: string): Promise<void> {
-    const entry = new Message(text);
+    const entry = new Message(text, new Map([[DEAD_LETTER.format, String(FORMAT.version)]]));
     const batch = batchOf([this.journal.payloadOnly ? toLetterRecord(entry) : entry]);
     // Not abortable: the letters of this entry may have been delivered.
     const sent = await journal.send(batch, new AbortController().signal);
@@ -259,7 +264,9 @@ export class LetterLog extends DeadLetterQueue {
     const identify = this.identifier(isIndexed);
     let pending = 0;
     for await (const messages of this.batches(this.letters)) {
-      const letters = messages.flatMap((message) => identify(message) ?? []).filter(({ id }) => !removed.has(id));
+      const letters = messages
+        .flatMap((message) => identify(message) ?? [])
+        .filter(({ journalIds }) => !journalIds.some((id) => removed.has(id)));
       pending += letters.length;
       yield letters;
     }
@@ -392,19 +399,4 @@ function storageOf(endpoint: ResolvedEndpoint, route: string): ResolvedEndpoint 
   if (changing) throw hostErrors.DEAD_LETTERS_UNREADABLE({ route, reason: `the ${changing.name} step changes them` });
   const nested = children.filter((child) => !middlewares.some((one) => one.children.includes(child)));
   return definition.preservesPayload && nested.length === 1 ? storageOf(nested[0]!, route) : endpoint;
-}
-
-/** Journals store ids that are derived from these keys. Changing the list would make replayed letters pending again. */
-const IDENTIFYING_KEYS = (["route", "time", "error", "attempts", "position", "path", "output"] as const).map(
-  (name) => DEAD_LETTER[name],
-);
-
-/** The message id is not enough, because a message can fail in several outputs or more than once. */
-function hashOf({ id, metadata, payload }: Message): string {
-  const failure = IDENTIFYING_KEYS.map((key) => metadata.get(key));
-  return createHash("sha256")
-    .update(JSON.stringify([id, failure]))
-    .update(payload)
-    .digest()
-    .toString("hex", 0, 8);
 }

@@ -29,7 +29,7 @@ export interface RemainingSteps {
  */
 export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Capture): RemainingSteps | string {
   const isOfRoute = capture.path === ROUTE_CAPTURE;
-  const progress = progressOf(metadata);
+  const progress = progressOf(metadata) ?? firstReleaseProgress(metadata, plan, capture);
 
   // The configuration that replays the letters of an application cannot name its handler, which they may have passed.
   const hasHandler = plan.handler !== undefined || progress?.passed.includes(HANDLER);
@@ -67,6 +67,21 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
     middlewares: remaining.flatMap((step) => (step.kind === "middleware" ? [step.middleware] : [])),
     callsHandler: remaining.some(({ kind }) => kind === "handler"),
   };
+}
+
+/**
+ * Infers the progress of a letter from release 0.1.0, which recorded only the side on which the message failed. As in that
+ * release, the steps are taken to be unchanged. Returns `undefined` for a later letter, and for a failure in the source's steps.
+ */
+function firstReleaseProgress(metadata: Metadata, plan: RoutePlan, capture: Capture): ReturnType<typeof progressOf> {
+  const step = metadata.get(DEAD_LETTER.step);
+  if (metadata.has(DEAD_LETTER.format) || (step !== "output" && step !== "handler")) return undefined;
+
+  // In 0.1.0, a configuration's handler was a step of the target. A letter of the target has therefore not passed it.
+  const awaitsHandler = step === "handler" || plan.handler !== undefined;
+  const reached = awaitsHandler || capture.path === ROUTE_CAPTURE ? HANDLER : capture.path;
+  const passed = (stepsBefore(plan, reached) ?? []).map((passedStep) => stepId(plan.name, passedStep));
+  return { passed, awaitsHandler };
 }
 
 function copyBack(passedSteps: number): string {
