@@ -34,6 +34,11 @@ export const cdcErrors = defineErrors("MQB_CDC", {
     message: (p) => `${p.tables} could not be copied: locked or altered whenever a snapshot began`,
     hint: "run the command again when the migration has ended",
   }),
+  SWITCHED_OVER: errorRow<{ target: string; time: string }>({
+    kind: "config",
+    message: (p) =>
+      `${p.target} was switched over at ${p.time}, so the mirror has ended: it would overwrite the application's rows`,
+  }),
   STREAM: errorRow<{ target: string; reason: string }>({
     kind: "connection",
     message: (p) => `the change stream of ${p.target} cannot be read: ${p.reason}`,

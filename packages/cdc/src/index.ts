@@ -36,3 +36,4 @@ export { isMirrored, requestCopy } from "./sink/record.ts";
 export type { SnapshotOutput, SnapshotReader, TableScan } from "./snapshot-consumer.ts";
 export { CaptureSource, type StreamOptions } from "./source.ts";
 export { ACKED, CONFIRMED, type LogReader, StreamConsumer, type StreamHost } from "./stream-consumer.ts";
+export { rejectSwitchedOver } from "./switched-over.ts";

@@ -39,7 +39,7 @@ import { mirrorTableName, parseTableName, type TableName, tryParseTableName } fr
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
 /** A message must not be able to address system catalogs or mqb's own tables. */
 const RESERVED =
-  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt))/i;
+  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt|switchovers))/i;
 
 type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare" | "tableOf">;
 /** Returns why a message must not address a table. */

@@ -1,4 +1,4 @@
-import { ACKED, cdcErrors, consumeOf } from "@mqb/cdc";
+import { ACKED, cdcErrors, consumeOf, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { sourceTableName, type TablePatterns } from "@mqb/sql/unstable";
 import { parsePosition } from "./binlog-position.ts";
@@ -15,6 +15,7 @@ const CHECKED_CASCADES = sessionKey("checked cascades");
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
   try {
+    if (resources.consume === "mirror") await rejectSwitchedOver(resources);
     await resources.openCheckpoint();
     if (resources.consume !== "snapshot") await resources.acquire();
     const patterns = await resources.withSession((session) => tablePatterns(session, config));

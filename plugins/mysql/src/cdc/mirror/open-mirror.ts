@@ -1,4 +1,12 @@
-import { cdcErrors, checkTargetNames, MirrorConsumer, MirrorState, rejectSelfMirror, type SessionLock } from "@mqb/cdc";
+import {
+  cdcErrors,
+  checkTargetNames,
+  MirrorConsumer,
+  MirrorState,
+  rejectSelfMirror,
+  rejectSwitchedOver,
+  type SessionLock,
+} from "@mqb/cdc";
 import { type Consumer, describeError } from "@mqb/sdk";
 import type { TablePatterns } from "@mqb/sql/unstable";
 import { dialect } from "../../dialect/dialect.ts";
@@ -24,6 +32,7 @@ export async function openMirror(resources: Resources, server: Server, patterns:
   if (startsOver) history.prune();
   const source = new MysqlMirrorSource({ resources, server, patterns, state, history });
   const tables = await source.listTables();
+  await rejectSwitchedOver(resources, tables);
   await checkTargetNames(context, tables);
   await resources.withSession((session) => rejectSelfMirror(context, SERVER_LOCK, tables, (sql) => session.query(sql)));
   // Later, a pattern without a match means that a table was dropped, which must not stop the others.

@@ -5,6 +5,7 @@ import {
   MirrorConsumer,
   MirrorState,
   rejectSelfMirror,
+  rejectSwitchedOver,
   type SessionLock,
 } from "@mqb/cdc";
 import type { Consumer } from "@mqb/sdk";
@@ -47,6 +48,7 @@ export async function openMirror(resources: Resources, admin: pg.Client): Promis
     const place = selection.published ? `the publication "${config.publication}" of ${target}` : target;
     throw cdcErrors.NO_TABLE({ table: unmatched[0], target: place });
   }
+  await rejectSwitchedOver(resources, tables);
   await checkTargetNames(context, tables);
   await rejectSelfMirror(context, DATABASE_LOCK, tables, (sql) => admin.query(sql));
 

@@ -1,4 +1,4 @@
-import { cdcErrors, consumeOf, type Overlap, type PartialProgress } from "@mqb/cdc";
+import { cdcErrors, consumeOf, type Overlap, type PartialProgress, rejectSwitchedOver } from "@mqb/cdc";
 import { type Consumer, endOfInput, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import type pg from "pg";
 import { rawRows } from "../../client/query.ts";
@@ -100,6 +100,7 @@ async function inspectServer(resources: Resources, admin: pg.Client): Promise<vo
 async function open(resources: Resources, admin: pg.Client, table: string | undefined): Promise<Consumer> {
   const { config, consume } = resources;
   if (consume !== "snapshot") await inspectServer(resources, admin);
+  if (consume === "mirror") await rejectSwitchedOver(resources);
   await resources.openCheckpoint();
   if (resources.context.readOnly) return openPreview(resources, admin);
   if (consume !== "snapshot" && !config.temporary_slot) {
