@@ -92,6 +92,17 @@ export const changeErrors = defineErrors("MQB_CHANGE", {
     message: () => "the message is a change event, but the source is not a change stream and apply_changes is not set",
     hint: "set apply_changes: true on the target if every sender may delete data, or apply_changes: false to append events",
   }),
+  WERE_APPLIED: errorRow<{ target: string; evidence: string }>({
+    kind: "config",
+    message: (p) =>
+      `${p.target} holds the current rows of a change stream (${p.evidence}), but without apply_changes each event would be inserted as a new record`,
+    hint: "set apply_changes: true on the output to keep applying updates and deletes, or apply_changes: false to store a log of events",
+  }),
+  NOT_APPENDED: errorRow<{ operation: string; reason: string }>({
+    kind: "permanent",
+    message: (p) => `without apply_changes, the ${p.operation} is inserted as a new record, which failed: ${p.reason}`,
+    hint: "set apply_changes: true on the output to apply updates and deletes, or apply_changes: false to store a log of events",
+  }),
   RECOPY: errorRow<{ table: string; reason: string }>({
     kind: "config",
     message: (p) =>

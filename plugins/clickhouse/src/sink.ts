@@ -32,7 +32,7 @@ import {
   stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
-import type { Token } from "@mqb/sdk/unstable";
+import { changeErrors, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
@@ -246,11 +246,24 @@ class RowWriter implements Writer<Row> {
     // A table that the route may alter gets new and wider columns instead.
     const isLenient = format === "mq_bridge" && !this.schema?.owns(name);
     const table = await loadTable(client, name, isLenient, signal);
+    if (!this.mapping && logsChangesByDefault(config.apply_changes, this.mode, this.context))
+      await this.rejectFormerMirror(table, signal);
+
     const missing = this.mapping?.find(([column]) => !table.columns.has(column));
     if (missing) throw errors.NOT_FOUND({ target: `the column "${missing[0]}" of ${target}` });
     if (this.tables.size >= MAX_CACHED_TABLES) this.tables.clear();
     this.tables.set(name, { table, loadedAt: clock.monotonic() });
     return table;
+  }
+
+  /** Throws for a table that is made for applied changes. An inserted event has no version, so the stored row would replace it. */
+  private async rejectFormerMirror({ name, columns }: Table, signal: AbortSignal): Promise<void> {
+    const { client, target } = this.context;
+    const { versioning } = await loadEngine(client, name, [...columns.values()], signal);
+    if (!versioning) return;
+
+    const evidence = `it is a ReplacingMergeTree(${versioning.version}, ${versioning.deleted})`;
+    throw changeErrors.WERE_APPLIED({ target, evidence });
   }
 
   /** Before it rejects a row, reloads the schema, and then alters the table as far as the route may. */

@@ -433,7 +433,7 @@ function checkOutput(config: Config, format: Format, report: Diagnostics): void 
     report.note("ttl_seconds", "a raw document expires only if it has a date in created_at");
 }
 
-/** Warns if change events are inserted under the id of their row, so that only the first one of each row is stored. */
+/** Warns if change events are inserted under the id of their row, so that only the first one of each row can be stored. */
 function checkChangeLog(config: Config, context: CheckContext, report: Diagnostics): void {
   const { routeInput } = context;
   if (!routeInput?.changes || routeInput.insertsOnly || config.apply_changes != null) return;
@@ -443,7 +443,7 @@ function checkChangeLog(config: Config, context: CheckContext, report: Diagnosti
   if (hasRowIds && changeModeOf(config, context) === "append")
     report.warning(
       "apply_changes",
-      "change events are inserted, so updates and deletes of a stored document are skipped as duplicates",
+      "change events are inserted, so an update or delete of a stored document is rejected",
       "set apply_changes: true to apply them, or false to keep each document's first version",
     );
 }

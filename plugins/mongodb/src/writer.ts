@@ -27,7 +27,9 @@ import {
   findsEarlierRows,
   InputTables,
 } from "@mqb/sdk/tables";
+import { alteringOperation, explainUnappended } from "@mqb/sdk/unstable";
 import { BSON, type Collection, type Db, type Document, type MongoClient } from "mongodb";
+import { hasRowIds, logsChanges, rejectFormerMirror } from "./change-log.ts";
 import { checkQueueFormat, type Operation, provisionCollection, writeOrdered, writeUnordered } from "./collection.ts";
 import { type Config, changeModeOf, formatOf } from "./config.ts";
 import { toMessage, uuidOf } from "./convert.ts";
@@ -65,6 +67,7 @@ export class CollectionWriter implements Writer<Entry> {
   private readonly db: Db;
   private readonly builder: WriteBuilder;
   private readonly mode: ChangeMode;
+  private readonly logsChanges: boolean;
   private readonly tables: InputTables;
   private readonly sourceTables: SourceTables;
   private readonly mover: Mover;
@@ -75,6 +78,7 @@ export class CollectionWriter implements Writer<Entry> {
     this.slowStep = context.config.request_reply ? context.slowStep(CONCURRENT_REQUESTS) : undefined;
     this.db = context.client.db(context.config.database, { readPreference: "primary" });
     this.mode = changeModeOf(context.config, context);
+    this.logsChanges = logsChanges(context);
     this.builder = new WriteBuilder(context);
     this.tables = new InputTables(context);
     this.sourceTables = new SourceTables(context, this.db);
@@ -148,11 +152,12 @@ export class CollectionWriter implements Writer<Entry> {
       : writeUnordered(collection, operations));
     // A load starts empty and has no redeliveries, so a duplicate is a conflict unless the configuration expects it.
     const skipsDuplicates = !config.load_mode || config.id_field != null || config.report_outcome;
-    const duplicates = [...failures].flatMap(([i, error]) => (isDuplicateId(error) ? entries[i]!.write : []));
+    const duplicates = [...failures].flatMap(([i, error]) => (isDuplicateId(error) ? entries[i]! : []));
     const conflicts = await this.findConflicts(duplicates);
     return entries.map(({ message, write }, i) => {
       const error = conflicts.get(write) ?? failures.get(i);
-      if (error && !(skipsDuplicates && isDuplicateId(error))) return failed(error);
+      if (error && !(skipsDuplicates && isDuplicateId(error)))
+        return failed(this.logsChanges ? explainUnappended(error, message.metadata) : error);
       if (!config.report_outcome) return error ? DEDUPLICATED : ACCEPTED;
       const metadata = { "mongodb.outcome": error ? "existed" : "inserted" };
       return replied(message.with({ payload: Buffer.from(message.payload), metadata }));
@@ -170,6 +175,7 @@ export class CollectionWriter implements Writer<Entry> {
     await provisionCollection(this.context, name);
     if (this.prepared.has(name)) return;
     if (formatOf(config, this.context) !== "raw") await checkQueueFormat(collection);
+    if (this.logsChanges && !hasRowIds(this.context)) await rejectFormerMirror(collection);
 
     const hasRows = async () =>
       Boolean(await collection.findOne({}, { projection: { _id: 1 } }).catch(ignore(UNAUTHORIZED)));
@@ -193,22 +199,33 @@ export class CollectionWriter implements Writer<Entry> {
     this.prepared.add(name);
   }
 
-  /** Implements `on_conflict: fail` for inserts into one collection whose `_id` exists. */
-  private async findConflicts(duplicates: readonly Write[]): Promise<Map<Write, MqbError>> {
+  /**
+   * Finds the inserts into one collection whose `_id` exists, and that must not be skipped as duplicates: those with other
+   * contents under `on_conflict: fail`, and the updates and deletes that a log cannot store.
+   */
+  private async findConflicts(duplicates: readonly Entry[]): Promise<Map<Write, MqbError>> {
     const { config, target } = this.context;
     const conflicts = new Map<Write, MqbError>();
-    const inserts = duplicates.filter((write) => write.type === "insert");
-    if (config.on_conflict !== "fail" || inserts.length === 0) return conflicts;
+    const logsByRow = this.logsChanges && hasRowIds(this.context);
+    const inserts = duplicates.flatMap(({ write, message }) => {
+      const operation = logsByRow ? alteringOperation(message.metadata) : undefined;
+      const isChecked = config.on_conflict === "fail" || operation !== undefined;
+      return write.type === "insert" && isChecked ? [{ write, document: write.document, operation }] : [];
+    });
+    if (inserts.length === 0) return conflicts;
+
     const filter = { _id: { $in: inserts.map(({ document }) => document.get("_id")) } } as Document;
     const stored = new Set<string>();
-    for await (const raw of this.db.collection(inserts[0]!.collection).find(filter, { raw: true }))
+    for await (const raw of this.db.collection(inserts[0]!.write.collection).find(filter, { raw: true }))
       stored.add(contentOf(raw));
-    for (const write of inserts) {
-      const bytes = BSON.serialize(write.document);
-      if (stored.has(contentOf(bytes))) continue;
+    for (const { write, document, operation } of inserts) {
+      const bytes = BSON.serialize(document);
+      // A delete can have the same fields as the document that it should remove.
+      if (operation !== "delete" && stored.has(contentOf(bytes))) continue;
       const id = BsonValue.document(bytes).members().get("_id")!.json("relaxed");
       // The remedy is in the message, because an error that wraps this one has its own hint.
-      const reason = `another document has the _id ${id}; set upsert=true to replace it, merge=true to update its fields, or upsert=false to keep it`;
+      const remedy = "; set upsert=true to replace it, merge=true to update its fields, or upsert=false to keep it";
+      const reason = `another document has the _id ${id}${operation === undefined ? remedy : ""}`;
       conflicts.set(write, errors.REJECTED({ target, reason }));
     }
     return conflicts;
@@ -252,8 +269,9 @@ export class CollectionWriter implements Writer<Entry> {
       const { end, failure } = await this.applyRun(entries, next);
       next = end;
       if (failure === undefined) continue;
-      const { write } = entries[end - 1]!;
-      const conflict = isDuplicateId(failure) ? (await this.findConflicts([write])).get(write) : undefined;
+      const entry = entries[end - 1]!;
+      const { write } = entry;
+      const conflict = isDuplicateId(failure) ? (await this.findConflicts([entry])).get(write) : undefined;
       if (write.type === "insert" && isDuplicateId(failure) && !conflict) {
         outcomes[end - 1] = DEDUPLICATED;
         continue;

@@ -1,5 +1,6 @@
 import { hasTokens, type OutputCapabilities } from "@mqb/sdk";
 import { type ChangeMode, changeMode } from "@mqb/sdk/tables";
+import { logsChangesByDefault } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 
 /** The options that say where a message is written. They need not be validated. */
@@ -26,6 +27,11 @@ export function changeModeOf(config: SqlxConfig, context: Parameters<typeof chan
 
   const onlyInserts = config.table != null && config.key == null && config.on_conflict !== "update";
   return changeMode(config.apply_changes, context, onlyInserts);
+}
+
+/** Whether the sink could apply the events of a change stream, but inserts them because `apply_changes` is not set. */
+export function logsChanges(config: SqlxConfig, context: Parameters<typeof changeMode>[1]): boolean {
+  return writesColumns(config) && logsChangesByDefault(config.apply_changes, changeModeOf(config, context), context);
 }
 
 /** Whether the sink writes a drain as one unit. In a mirror, `replace` only concerns the first copy of each table. */

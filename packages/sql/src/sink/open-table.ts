@@ -8,7 +8,7 @@ import {
   type OpenContext,
 } from "@mqb/sdk";
 import { changeToApply, isOneTimeCopy } from "@mqb/sdk/tables";
-import { storeErrors } from "@mqb/sdk/unstable";
+import { explainUnappended, storeErrors } from "@mqb/sdk/unstable";
 import { keyNames } from "../config.ts";
 import type { ColumnInfo, PreparedInsert, Rejections, TableInfo } from "../contract.ts";
 import { changeMetadata } from "../copy-pipe.ts";
@@ -27,7 +27,7 @@ import type { FieldTypes } from "./convert.ts";
 import { dependsOnOtherRows } from "./groups.ts";
 import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
-import { changeModeOf, storedPositionsOf, writesColumns } from "./mode.ts";
+import { changeModeOf, logsChanges, storedPositionsOf, writesColumns } from "./mode.ts";
 import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { payloadRows } from "./rows.ts";
@@ -102,6 +102,9 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
       }
       return isDuplicateWithoutKey(sink, cause) ? suggestKey(cause as MqbError) : cause;
     },
+    explain: logsChanges(config, context)
+      ? (error, batch, index) => explainUnappended(error, changeMetadata(batch, index))
+      : undefined,
     release,
     screen: mode === "reject" ? (batch, index) => changeToApply(changeMetadata(batch, index), mode) : undefined,
     stopsAtFailure: context.stopsAtFailure,
@@ -120,9 +123,14 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   });
 }
 
-function isDuplicateWithoutKey({ config, dialect, mode, schemaState, managed }: Sink, error: unknown): boolean {
+function isDuplicateWithoutKey(
+  { config, context, dialect, mode, schemaState, managed }: Sink,
+  error: unknown,
+): boolean {
   // A managed table's rows are distinct in the source, so an update would lose one.
   if (managed || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
+  // The remedy for a change event is `apply_changes`.
+  if (logsChanges(config, context)) return false;
   return (
     codeOf(error) === commonErrors.REJECTED.code && dialect.rejections?.duplicate.test(describeError(error)) === true
   );

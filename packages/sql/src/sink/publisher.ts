@@ -23,6 +23,8 @@ export interface PublisherSetup {
   readonly details: () => Readonly<Record<string, unknown>>;
   /** Corrects the kind of an error using context that the driver lacks. */
   readonly reclassify: (error: unknown, batch: MessageBatch) => unknown;
+  /** Replaces the error of a single message. */
+  readonly explain?: ((error: unknown, batch: MessageBatch, index: number) => unknown) | undefined;
   readonly release: () => Promise<void>;
   readonly schema?: SchemaHooks;
   /** Throws a permanent error for a message that must neither be written nor define the table. */
@@ -152,7 +154,7 @@ export class SqlPublisher implements Publisher {
   }
 
   private async write(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
-    const { reclassify, schema } = this.setup;
+    const { reclassify, explain, schema } = this.setup;
     if (!(await orAborted(this.prepare(batch), signal))) {
       return Array.from({ length: batch.length }, (_, index) => {
         const error = schema?.rejectionWithoutTable(batch, index);
@@ -172,8 +174,11 @@ export class SqlPublisher implements Publisher {
       for (const [i, position] of positions.entries()) outcomes[position] = retried?.[i] ?? ACCEPTED;
       return outcomes;
     }
-    const byError = new Map([...new Set(failures.values())].map((error) => [error, failed(reclassify(error, batch))]));
-    for (const [position, error] of failures) outcomes[position] = byError.get(error)!;
+    const byError = new Map([...new Set(failures.values())].map((error) => [error, reclassify(error, batch)]));
+    for (const [position, cause] of failures) {
+      const error = byError.get(cause);
+      outcomes[position] = failed(explain ? explain(error, batch, position) : error);
+    }
     return outcomes;
   }
 }

@@ -13,7 +13,7 @@ const FINISHED_BACKFILL = {
 };
 
 /** Creates the published table `t`. Its slot begins after `before`, and has the changes of `after`. */
-async function captured(lab: Lab, before: readonly string[], after: readonly string[]) {
+export async function captured(lab: Lab, before: readonly string[], after: readonly string[]) {
   const db = await postgres(lab, "CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PUBLICATION p FOR TABLE t");
   for (const statement of before) await db.query(statement);
 
@@ -78,7 +78,7 @@ export const changes: Claim[] = [
   ),
   claim(
     "change events into a collection with id_field",
-    { ...withoutTruncate({ id: 0, v: "old" }, { id: 1, v: "a" }), log: "skipped as duplicates" },
+    { ...withoutTruncate({ id: 0, v: "old" }, { id: 1, v: "a" }), log: "the update is inserted as a new record" },
     intoCollection({ id_field: "id" }),
   ),
   same("change events into ClickHouse", ["ends", "0|", "0|old", "1|a", "1|b"], async (lab) => {

@@ -32,7 +32,7 @@ const DRAIN_OUTAGE = { failures: 10, throttledMs: 75_000 };
 export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };
 
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
-const CHANGE_NOT_ENABLED = "MQB_CHANGE_NOT_ENABLED";
+const UNAPPLIED_CHANGE_CODES: readonly unknown[] = ["MQB_CHANGE_NOT_ENABLED", "MQB_CHANGE_NOT_APPENDED"];
 
 const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
 
@@ -80,7 +80,7 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
     needsReconnect: kindOf(error, "retryable") === "connection",
     isThrottled: findMqbError(error, ({ code }) => code === "MQB_THROTTLED") !== undefined,
     retryAfterMs: requestedDelay(error),
-    isUnexpectedChange: codeOf(error) === CHANGE_NOT_ENABLED,
+    isUnexpectedChange: UNAPPLIED_CHANGE_CODES.includes(codeOf(error)),
   };
 }
 

@@ -1,5 +1,6 @@
 import type { PositionLink } from "@mqb/core/plugin";
 import {
+  codeOf,
   describeError,
   kindOf,
   type MessageBatch,
@@ -12,13 +13,13 @@ import {
   type SourcePosition,
   wrapPublisher,
 } from "@mqb/sdk";
-import { Coverage, NO_POSITIONS } from "@mqb/sdk/unstable";
+import { Coverage, changeErrors, NO_POSITIONS } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../../config.ts";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";
 import { parseTableName, type TableName } from "../../table-name.ts";
-import { changeModeOf, isTemplated, storedPositionsOf } from "../mode.ts";
-import { PositionTable } from "./position-table.ts";
+import { changeModeOf, isTemplated, logsChanges, storedPositionsOf } from "../mode.ts";
+import { type PositionOwner, PositionTable } from "./position-table.ts";
 import { type WriteSetup, writeUncovered } from "./positioned-write.ts";
 import { POSITIONS_TABLE } from "./row-locks.ts";
 
@@ -68,8 +69,10 @@ export class PositionStore {
     const { route, path, signal, acks, storesDeadLetters, routeInput } = context;
     if (config.exactly_once && storesDeadLetters && routeInput)
       throw invalidConfig("exactly_once is not supported: dead letters have no source position");
-    if (!acks.positionLink || !storedPositionsOf(config, context)) return undefined;
     const sink = `${path} ${config.table ?? config.insert_query ?? ""}`.trim();
+    if (!config.exactly_once && logsChanges(config, context))
+      await rejectFormerMirror(database, { route, sink }, signal);
+    if (!acks.positionLink || !storedPositionsOf(config, context)) return undefined;
     // For a change source, create the table later: a mirror may still find that this database is its own source.
     const table = routeInput?.changes
       ? new PositionTable(database, { route, sink })
@@ -270,4 +273,16 @@ function readsLog({ routeInput }: OpenContext): boolean {
 function createdTable(config: SqlxConfig): TableName | undefined {
   const { table, auto_create_table: creates } = config;
   return creates && table != null && !isTemplated(config) ? parseTableName(table, "table") : undefined;
+}
+
+/** Throws if the sink has stored positions before. Without `exactly_once`, it does so only when it applies change events. */
+async function rejectFormerMirror(database: SqlDatabase, owner: PositionOwner, signal: AbortSignal): Promise<void> {
+  if (!database.dialect.positionLocks) return;
+
+  const hasPositions = await new PositionTable(database, owner).hasPositions(signal).catch((error: unknown) => {
+    // A user who may not read the table has stored nothing in it.
+    if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
+  });
+  const evidence = `${POSITIONS_TABLE} has a position of route ${owner.route}`;
+  if (hasPositions) throw changeErrors.WERE_APPLIED({ target: database.target, evidence });
 }

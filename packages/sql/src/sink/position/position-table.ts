@@ -70,6 +70,11 @@ export class PositionTable {
     for (const [, position] of await this.storedRows(signal)) this.checkPosition(position);
   }
 
+  /** Whether the writer has stored a position. It needs no `create`. */
+  async hasPositions(signal: AbortSignal): Promise<boolean> {
+    return (await this.storedRows(signal)).length > 0;
+  }
+
   /**
    * Clears the writer's positions if `table` is missing, because the rows that they describe are gone. They are read
    * first, so a position that another process stores after it has created the table is kept.
