@@ -23,6 +23,7 @@ import { openHandler } from "../route/handler/caller.ts";
 import { throughHandler } from "../route/handler/replay.ts";
 import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "../route/route.ts";
 import type { RouteResult, RouteStatus } from "../route/status/status.ts";
+import { checkRunOptions } from "./check-run-options.ts";
 import { adaptLogger } from "./adapt-logger.ts";
 import { type Closable, disposeSessions } from "./close.ts";
 import { openStore, standaloneScope } from "./context.ts";
@@ -210,6 +211,7 @@ export function createBridge(options: BridgeOptions): Bridge {
   return {
     check: (name, config) => checkEitherForm(name, config, scope),
     route(name, config, run = {}) {
+      checkRunOptions(name, run);
       const before = routes.get(name);
       if (before && !before.hasEnded) throw coreErrors.ROUTE_EXISTS({ route: name });
       const named = run.endpoints && new Map([...endpoints, ...Object.entries(run.endpoints)]);
@@ -218,9 +220,6 @@ export function createBridge(options: BridgeOptions): Bridge {
       logWarnings(own.log, problems);
       const errors = problems.filter((problem) => problem.level === "error");
       if (!plan) throw coreErrors.INVALID_ROUTE({ route: name, problems: errors });
-      if (run.limit !== undefined && !(Number.isInteger(run.limit) && run.limit >= 1))
-        throw new RangeError(`the limit of route "${name}" must be an integer from 1, not ${run.limit}`);
-      if ("handler" in run) throw new TypeError(`the handler of route "${name}" belongs in its configuration`);
       const module = plan.handler?.module;
       if (module && !scope.loadHandler) throw coreErrors.CANNOT_LOAD_HANDLER({ file: module.file });
       for (const notice of notices) own.log.info(notice);
