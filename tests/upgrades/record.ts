@@ -1,16 +1,16 @@
-// Records the fixtures that a release does not have yet, with the CLI that is built in this checkout. See README.md.
+// Records the fixtures that a release does not have yet, with the CLI that is built in this or another clone. See README.md.
 import { releasesOf, writeFixture } from "./src/fixtures.ts";
 import { Installation, STARTUP_TIMEOUT_SECS } from "./src/installation.ts";
 import { BEFORE_UPGRADE } from "./src/scenario.ts";
 import { SCENARIOS } from "./src/scenarios/index.ts";
 
-const [release = ""] = process.argv.slice(2);
-if (!/^\d+\.\d+\.\d+$/.test(release)) throw new Error("pass the version of the release, such as 0.2.0");
+const [release = "", checkout] = process.argv.slice(2);
+if (!/^\d+\.\d+\.\d+(?:\+\d+)?$/.test(release)) throw new Error("usage: pnpm record:upgrades VERSION [CLONE]");
 
 for (const [name, scenario] of Object.entries(SCENARIOS)) {
-  if (releasesOf(name).includes(release)) continue;
+  if (releasesOf(name).includes(release) || (scenario.onlyIn ?? release) !== release) continue;
 
-  const installation = new Installation(name);
+  const installation = new Installation(name, checkout);
   try {
     await installation.connect(scenario.servers);
     await installation.restore({});

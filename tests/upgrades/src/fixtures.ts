@@ -1,4 +1,5 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { hash } from "node:crypto";
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { Snapshot } from "./installation.ts";
@@ -22,7 +23,7 @@ export function readFixture(release: string, scenario: string): Snapshot {
   );
 }
 
-/** Text stays readable, and binary files are compressed. Fails if the fixture exists. */
+/** Text stays readable, and binary files are compressed. Fails if the fixture exists. Its checksum keeps it unchanged. */
 export function writeFixture(release: string, scenario: string, snapshot: Snapshot): void {
   const compress = (_key: string, value: unknown): unknown =>
     typeof value === "string" && value.includes("\0")
@@ -30,7 +31,7 @@ export function writeFixture(release: string, scenario: string, snapshot: Snapsh
       : value;
 
   mkdirSync(`${FIXTURES}/${release}`, { recursive: true });
-  writeFileSync(`${FIXTURES}/${release}/${scenario}.json`, `${JSON.stringify(snapshot, compress, 2)}\n`, {
-    flag: "wx",
-  });
+  const text = `${JSON.stringify(snapshot, compress, 2)}\n`;
+  writeFileSync(`${FIXTURES}/${release}/${scenario}.json`, text, { flag: "wx" });
+  appendFileSync(`${FIXTURES}.sha256`, `${hash("sha256", text)}  fixtures/${release}/${scenario}.json\n`);
 }

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Entries, System } from "./system.ts";
@@ -6,6 +7,7 @@ import type { Entries, System } from "./system.ts";
 const TRANSIENT = /\.lock\b|-shm$/;
 /** The entry that has the inode and the times of each input file. */
 const IDENTITIES = "(identities)";
+const INPUT = /^in\b(?!.*\.offset)/;
 
 interface Identity {
   readonly numbers: readonly string[];
@@ -46,25 +48,29 @@ export class Folder implements System {
       if (!stats.isFile() || TRANSIENT.test(name) || isEmptyLog) continue;
 
       entries[name] = this.read(name);
-      if (/^in.*\.jsonl$/.test(name)) identities[name] = this.identify(name);
+      if (INPUT.test(name)) identities[name] = this.identify(name);
     }
     return { ...entries, [IDENTITIES]: JSON.stringify(identities) };
   }
 
-  /** An upgrade keeps the inode of a file. A restore cannot, so it puts the new one into positions. */
+  /** An upgrade keeps the inode and the birth time of a file. A restore cannot, so it puts the new ones into positions. */
   async restore({ [IDENTITIES]: identities = "{}", ...files }: Entries): Promise<void> {
     await this.close();
     mkdirSync(this.path, { mode: 0o700 });
     for (const [name, content] of Object.entries(files)) this.write(name, content);
 
     const replacements = new Map<string, string | undefined>();
+    const digests = new Map<string, string>();
     for (const [name, recorded] of Object.entries<Identity>(JSON.parse(identities))) {
       utimesSync(join(this.path, name), recorded.modified, recorded.modified);
       const { numbers } = this.identify(name);
       for (const [index, number] of recorded.numbers.entries()) replacements.set(number, numbers[index]);
+      digests.set(this.versionDigest(name, recorded.numbers[0]), this.versionDigest(name, numbers[0]));
     }
     for (const [name, content] of Object.entries(files)) {
-      const updated = content.replace(/\d+/g, (number) => replacements.get(number) ?? number);
+      let updated = content;
+      for (const [recorded, current] of digests) updated = updated.replaceAll(recorded, current);
+      updated = updated.replace(/\d+/g, (number) => replacements.get(number) ?? number);
       if (updated !== content) this.write(name, updated);
     }
   }
@@ -74,7 +80,14 @@ export class Folder implements System {
   }
 
   private identify(name: string): Identity {
-    const { ino, mtimeMs } = statSync(join(this.path, name), { bigint: true });
-    return { numbers: [String(ino)], modified: Number(mtimeMs) / 1000 };
+    const { ino, birthtimeNs, birthtimeMs, mtimeMs } = statSync(join(this.path, name), { bigint: true });
+    return { numbers: [ino, birthtimeNs, birthtimeMs].map(String), modified: Number(mtimeMs) / 1000 };
+  }
+
+  /** How release 0.1.0 lists a file that it has read. It can be restored only if the file's time is a whole second. */
+  private versionDigest(name: string, inode: string | undefined): string {
+    const path = join(this.path, name);
+    const { mtimeNs, size } = statSync(path, { bigint: true });
+    return hash("sha256", `${path.slice(1)}\0${inode}-${mtimeNs}-${size}`).slice(0, 16);
   }
 }

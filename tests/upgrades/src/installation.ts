@@ -33,10 +33,13 @@ export class Installation {
   /** The name of its databases and of its route. */
   readonly name: string;
   readonly files: Folder;
+  private readonly checkout: string;
   private readonly systems = new Map<string, System>();
   private readonly processes: ReturnType<typeof runProcess>[] = [];
 
-  constructor(scenario: string) {
+  /** @param checkout The built clone whose CLI runs the commands. */
+  constructor(scenario: string, checkout = ROOT) {
+    this.checkout = checkout;
     this.name = `upgrade_${scenario.replaceAll("-", "_")}`;
     this.files = new Folder(`/tmp/mqb-upgrade-${scenario}`);
     this.systems.set("files", this.files);
@@ -70,7 +73,7 @@ export class Installation {
   /** Starts the built CLI. A shell expands the arguments, in which `$NAME` is the name of the route. */
   start(args: string): ReturnType<typeof runProcess> {
     const env = this.environment();
-    const command = `exec "${process.execPath}" "${ROOT}/apps/cli/dist/mqb.cjs" ${withTimeout(args)}`;
+    const command = `exec "${process.execPath}" "${this.checkout}/apps/cli/dist/mqb.cjs" ${withTimeout(args)}`;
     const started = runProcess({ command: "bash", args: ["-c", command], cwd: this.files.path, env });
     this.processes.push(started);
     return started;
@@ -79,7 +82,7 @@ export class Installation {
   /** Runs a command to its end, in this process if possible. */
   async run(args: string): Promise<Finished> {
     const env = this.environment();
-    const words = splitWords(withTimeout(args), env);
+    const words = this.checkout === ROOT && splitWords(withTimeout(args), env);
     if (words) return await runCommand(words, { cwd: this.files.path, env });
 
     const started = this.start(args);
@@ -109,7 +112,7 @@ export class Installation {
   }
 
   private environment(): NodeJS.ProcessEnv {
-    const env = { ...process.env, NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${ROOT}/plugins` };
+    const env = { ...process.env, NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${this.checkout}/plugins` };
     for (const system of this.systems.values()) Object.assign(env, system.env);
     return env;
   }

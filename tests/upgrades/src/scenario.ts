@@ -11,6 +11,8 @@ export type Raise = (snapshot: Snapshot) => Snapshot;
 /** A job that gets three messages before an upgrade, and three more after it. */
 export interface Scenario {
   readonly servers?: readonly (keyof Servers)[];
+  /** The one release that can store this state, because later ones lack the feature. */
+  readonly onlyIn?: string;
   /** The only route of `mqb.yaml`. The fixture includes that file, so later releases must accept it too. */
   readonly route?: object;
   /** The arguments of the command that does the job and exits. */

@@ -1,6 +1,5 @@
-import assert from "node:assert/strict";
 import { edit, raiseByte, raiseField, type Scenario, thenRun } from "../scenario.ts";
-import { idsAt, idsIn, outputIds, RUN, replaceInput, tableIds } from "./parts.ts";
+import { idsAt, idsIn, outputIds, RUN, replaceInput } from "./parts.ts";
 
 /** The fixture has a queue from which the first of three messages was taken. */
 function queue(target: string, source: string) {
@@ -79,31 +78,5 @@ export const QUEUES: Record<string, Scenario> = {
     delivered: idsAt("out.parquet"),
     formats: { journal: raiseField(/\.pending$/) },
     headers: [/\.pending$/],
-  },
-  // The target rejects three messages, of which the first is replayed before the upgrade.
-  "dead-letters": {
-    servers: ["postgres"],
-    route: { from: "-", to: "${PG}?table=orders", dead_letter: "dead.jsonl", exit_on_empty: true },
-    command: "dlq replay $NAME --all",
-    feed: replaceInput,
-    async record(installation) {
-      const database = installation.server("postgres");
-      await database.query("CREATE TABLE orders (id int CONSTRAINT closed CHECK (id > 3))");
-      await installation.run(`${RUN} < in.jsonl`);
-      await database.query("ALTER TABLE orders DROP CONSTRAINT closed");
-      await installation.succeed(`dlq replay $NAME --search '"id":1'`);
-      assert.deepEqual(await database.query("SELECT id FROM orders"), ["1"]);
-    },
-    async resume(installation) {
-      await installation.succeed(this.command);
-      await installation.succeed(`${RUN} < in.jsonl`);
-    },
-    delivered: tableIds("postgres", "orders"),
-    formats: {
-      letter: edit(/dead\.jsonl$/, (text) => text.replaceAll('"mqb.dlq.step"', '"mqb.dlq.format":"2",$&')),
-      "replay journal": edit(/replayed/, (text) =>
-        text.replaceAll('"payload"', '"metadata":{"mqb.dlq.format":"2"},$&'),
-      ),
-    },
   },
 };

@@ -157,4 +157,23 @@ export const TARGETS: Record<string, Scenario> = {
   // The digests of a PostgreSQL table's definition include its id.
   "mirror-postgres": mirror("postgres", `copy ${MIRROR} --drain`, [...SERVER_VALUES, /"parts\\+":\[.*?\]/]),
   "mirror-mariadb": mirror("mariadb", 'copy "$MYSQL_CDC?tables=orders" "$TARGET?schema=public" --drain', SERVER_VALUES),
+  // The application writes to the target now, and the old mirror must not overwrite its rows.
+  switchover: {
+    onlyIn: "0.1.0",
+    servers: ["postgres", "target"],
+    command: `copy ${MIRROR} --drain`,
+    feed: (installation, ids) =>
+      insertOrders(ids.includes(1) ? "postgres" : "target", "PRIMARY KEY")(installation, ids),
+    async record(installation) {
+      await installation.succeed(this.command);
+      await installation.succeed(`switchover ${MIRROR}`);
+    },
+    async resume(installation) {
+      // The second mirror has another name, but the same tables.
+      for (const command of [this.command, `${this.command.replace("?", "?slot_name=upgrade_other&")} --overwrite`])
+        assert.match((await installation.run(command)).stderr, /DELETE FROM mqb_switchovers/);
+    },
+    delivered: tableIds("target", "orders"),
+    formats: { "switchover record": raiseField(/mqb_switchovers/) },
+  },
 };
