@@ -1,5 +1,6 @@
 // `pnpm generate` updates the files derived from the sources: TypeScript references, each plugin's manifest and schema.json,
-// its README, the table of connectors, docs/reference and the code shown in guides. `--check` only lists stale files.
+// its README, the table of connectors, docs/reference, the code shown in guides and the changelog's unreleased changes.
+// `--check` only lists stale files.
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -23,6 +24,7 @@ import { generateReferences } from "./generate/references.mjs";
 import { schemaFile } from "./generate/schema-file.mjs";
 import { withSnippets } from "./generate/snippets.mjs";
 import { JOBS } from "./testing/nightly.mjs";
+import { pendingChangesets, withUnreleased } from "./upgrades/changesets.mjs";
 import { pluginPackages, root, workspacePackages } from "./workspace.mjs";
 
 const { values: options } = parseArgs({ options: { check: { type: "boolean", default: false } } });
@@ -78,6 +80,7 @@ async function documents() {
     if (!page.startsWith("docs/reference/")) outputs.file(page, withSnippets(page));
   }
   outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
+  outputs.file("CHANGELOG.md", withUnreleased(read("CHANGELOG.md") ?? "", pendingChangesets()));
   outputs.file("README.md", withSnippets("README.md"));
   outputs.file("docs/connectors/README.md", connectorIndex(plugins.filter(isPublic)));
   return outputs;

@@ -1,4 +1,5 @@
-// `pnpm release:version` applies the pending changesets to the versions and changelogs of the packages.
+// `pnpm release:version` applies the pending changesets to the versions and changelogs of the packages, and gives the
+// changelog's unreleased changes that version.
 //
 // Changesets 2 makes a major release of every package whose peer leaves its range. Our packages require the exact version of
 // core, so any release would become 1.0.0. The range is therefore open while the new version is computed.
@@ -15,6 +16,10 @@ try {
 } finally {
   setPeerRange("workspace:*");
 }
+
+const changelog = join(root, "CHANGELOG.md");
+const { version } = JSON.parse(readFileSync(join(root, "packages/core/package.json"), "utf8"));
+writeFileSync(changelog, readFileSync(changelog, "utf8").replace(/^## Unreleased$/m, `## ${version}`));
 
 /** @param {string} range */
 function setPeerRange(range) {

@@ -23,6 +23,6 @@ it.each(["duckdb-driver", "order-service"])("the example %s accepts only compati
   expect(new Set(ranges)).toEqual(new Set([`^${version.replace(/\d+$/, "0")}`]));
 });
 
-it("the changelog begins with the current version", () => {
-  expect(/^## (.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+it("the latest release in the changelog is the current version", () => {
+  expect(/^## (\d.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
 });

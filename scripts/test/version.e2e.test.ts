@@ -20,6 +20,7 @@ it.each([
     const filter = (source: string) => !/(node_modules|\.cache|\.turbo)$/.test(source);
     cpSync(join(root, path), join(copy, path), { recursive: true, filter });
   }
+  writeFileSync(join(copy, "CHANGELOG.md"), "## Unreleased\n");
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
   writeFileSync(join(copy, ".changeset/change.md"), `---\n"@mqb/core": ${type}\n---\n\nA change.\n`);
   const PATH = [join(root, "node_modules/.bin"), process.env["PATH"]].join(delimiter);
@@ -27,6 +28,7 @@ it.each([
   const { code, output } = await capture(process.execPath, ["scripts/version.mjs"], copy, { ...process.env, PATH });
 
   expect(code, output).toBe(0);
+  expect(readFileSync(join(copy, "CHANGELOG.md"), "utf8")).toBe(`## ${expected}\n`);
   for (const { folder, manifest } of packages) {
     expect(manifestIn(copy, folder)).toEqual(manifest.private ? manifest : { ...manifest, version: expected });
   }
