@@ -6,9 +6,6 @@ settings:
 
 catalogs:
   default:
-    '@arethetypeswrong/cli':
-      specifier: 0.18.5
-      version: 0.18.5
     '@aws-sdk/client-s3':
       specifier: 3.1169.0
       version: 3.1169.0
@@ -27,15 +24,9 @@ catalogs:
     '@azure/storage-blob':
       specifier: 12.32.0
       version: 12.32.0
-    '@biomejs/biome':
-      specifier: 2.6.8
-      version: 2.6.8
     '@bufbuild/protobuf':
       specifier: 2.17.0
       version: 2.17.0
-    '@changesets/cli':
-      specifier: 2.31.1
-      version: 2.31.1
     '@clickhouse/client':
       specifier: 1.23.1
       version: 1.23.1
@@ -76,7 +67,7 @@ catalogs:
       specifier: 2.4.0
       version: 2.4.0
     '@opentelemetry/api':
-      specifier: 1.9.0
+      specifier: ~1.9.0
       version: 1.9.0
     '@opentelemetry/context-async-hooks':
       specifier: 2.12.1
@@ -108,9 +99,6 @@ catalogs:
     '@types/aws4':
       specifier: 1.11.6
       version: 1.11.6
-    '@types/node':
-      specifier: 20.19.43
-      version: 20.19.43
     '@types/pg':
       specifier: 8.23.1
       version: 8.23.1
@@ -132,9 +120,6 @@ catalogs:
     '@types/ws':
       specifier: 8.18.2
       version: 8.18.2
-    '@vitest/coverage-v8':
-      specifier: 4.1.12
-      version: 4.1.12
     ajv:
       specifier: 8.20.0
       version: 8.20.0
@@ -165,9 +150,6 @@ catalogs:
     croner:
       specifier: 11.2.0
       version: 11.2.0
-    dependency-cruiser:
-      specifier: 17.3.9
-      version: 17.3.9
     es-module-lexer:
       specifier: 2.3.2
       version: 2.3.2
@@ -214,14 +196,11 @@ catalogs:
       specifier: 30.5.2
       version: 30.5.2
     jiti:
-      specifier: 2.7.0
+      specifier: ^2.7.0
       version: 2.7.0
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
-    knip:
-      specifier: 6.44.2
-      version: 6.44.2
     kysely:
       specifier: 0.28.21
       version: 0.28.21
@@ -246,12 +225,6 @@ catalogs:
     nats:
       specifier: 2.29.3
       version: 2.29.3
-    oxlint:
-      specifier: 1.94.0
-      version: 1.94.0
-    oxlint-tsgolint:
-      specifier: 7.0.2008
-      version: 7.0.2008
     pg:
       specifier: 8.23.1
       version: 8.23.1
@@ -268,7 +241,7 @@ catalogs:
       specifier: 1.66.1
       version: 1.66.1
     prom-client:
-      specifier: 15.1.3
+      specifier: ^15.1.3
       version: 15.1.3
     proper-lockfile:
       specifier: 4.1.2
@@ -276,9 +249,6 @@ catalogs:
     protobufjs:
       specifier: 7.6.6
       version: 7.6.6
-    publint:
-      specifier: 0.3.25
-      version: 0.3.25
     re2js:
       specifier: 2.10.0
       version: 2.10.0
@@ -306,20 +276,14 @@ catalogs:
     tsx:
       specifier: 4.23.15
       version: 4.23.15
-    turbo:
-      specifier: 2.11.11
-      version: 2.11.11
     typedoc:
       specifier: 0.28.20
       version: 0.28.20
     typedoc-plugin-markdown:
       specifier: 4.14.1
       version: 4.14.1
-    typescript:
-      specifier: 7.0.2
-      version: 7.0.2
     undici:
-      specifier: 7.30.2
+      specifier: ^7.30.2
       version: 7.30.2
     uplot:
       specifier: 1.6.32
@@ -330,9 +294,6 @@ catalogs:
     vitepress:
       specifier: 1.6.4
       version: 1.6.4
-    vitest:
-      specifier: 4.1.12
-      version: 4.1.12
     vscode-languageserver-textdocument:
       specifier: 1.0.16
       version: 1.0.16
@@ -349,7 +310,7 @@ catalogs:
       specifier: 1.1.0
       version: 1.1.0
     yaml:
-      specifier: 2.9.1
+      specifier: ^2.9.1
       version: 2.9.1
     yaml-language-server:
       specifier: 1.21.0
@@ -358,7 +319,7 @@ catalogs:
       specifier: 6.8.0
       version: 6.8.0
     zod:
-      specifier: 4.6.7
+      specifier: ^4.6.7
       version: 4.6.7
   docs:
     typescript:
@@ -380,49 +341,49 @@ importers:
   .:
     devDependencies:
       '@arethetypeswrong/cli':
-        specifier: 'catalog:'
+        specifier: 0.18.5
         version: 0.18.5
       '@biomejs/biome':
-        specifier: 'catalog:'
+        specifier: 2.6.8
         version: 2.6.8
       '@changesets/cli':
-        specifier: 'catalog:'
+        specifier: 2.31.1
         version: 2.31.1(@types/node@20.19.43)
       '@types/node':
-        specifier: 'catalog:'
+        specifier: 20.19.43
         version: 20.19.43
       '@vitest/coverage-v8':
-        specifier: 'catalog:'
+        specifier: 4.1.12
         version: 4.1.12(vitest@4.1.12)
       dependency-cruiser:
-        specifier: 'catalog:'
+        specifier: 17.3.9
         version: 17.3.9
       knip:
-        specifier: 'catalog:'
+        specifier: 6.44.2
         version: 6.44.2
       oxlint:
-        specifier: 'catalog:'
+        specifier: 1.94.0
         version: 1.94.0(oxlint-tsgolint@7.0.2008)
       oxlint-tsgolint:
-        specifier: 'catalog:'
+        specifier: 7.0.2008
         version: 7.0.2008
       publint:
-        specifier: 'catalog:'
+        specifier: 0.3.25
         version: 0.3.25
       tsx:
-        specifier: 'catalog:'
+        specifier: 4.23.15
         version: 4.23.15
       turbo:
-        specifier: 'catalog:'
+        specifier: 2.11.11
         version: 2.11.11
       typescript:
-        specifier: 'catalog:'
+        specifier: 7.0.2
         version: 7.0.2
       vite:
-        specifier: 'catalog:'
+        specifier: 8.4.0
         version: 8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1)
       vitest:
-        specifier: 'catalog:'
+        specifier: 4.1.12
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.4.0(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
 
   apps/all:
@@ -9178,10 +9139,6 @@ packages:
   sonic-boom@4.2.1:
     resolution: {integrity: sha512-w6AxtubXa2wTXAUsZMMWERrsIRAdrK0Sc+FUytWvYAhBJLyuI4llrMIC1DtlNSdI99EI86KZum2MMq3EAZlF9Q==}
 
-  source-map-js@1.2.4:
-    resolution: {integrity: sha512-J7ZjMvHd9O1fcT/5V09QWaaSl2BbWx3F6O08spde82Namf9UB0GxRVIPiNbVsdKkoizHiSpTodo3vp2bAy91MA==}
-    engines: {node: '>=6.0.0'}
-
   source-map-js@1.3.0:
     resolution: {integrity: sha512-pdUVfIWcK0kCgK831ibqkZDcL7I9zljjOu0TQFnA+fiQ6y1CYqYB7RkTOHHO45FGMg5P/Mvk/+4ToQ7gAYAL5Q==}
     engines: {node: '>=6.0.0'}
@@ -14814,7 +14771,7 @@ snapshots:
     dependencies:
       '@babel/parser': 7.29.21
       '@babel/types': 7.29.20
-      source-map-js: 1.2.4
+      source-map-js: 1.3.0
 
   make-dir@4.0.0:
     dependencies:
@@ -15783,8 +15740,6 @@ snapshots:
   sonic-boom@4.2.1:
     dependencies:
       atomic-sleep: 1.0.0
-
-  source-map-js@1.2.4: {}
 
   source-map-js@1.3.0: {}
 

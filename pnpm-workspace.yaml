@@ -35,17 +35,15 @@ catalogs:
   # The compiler of a new NestJS project. ts-jest needs its JavaScript API.
   nest:
     typescript: 5.9.3
+# Versions are exact, except for libraries that applications commonly have too. A range lets npm share one copy of those.
 catalog:
-  "@arethetypeswrong/cli": 0.18.5
   "@aws-sdk/client-s3": 3.1169.0
   "@aws-sdk/credential-provider-node": 3.973.2
   "@aws-sdk/client-sns": 3.1169.0
   "@aws-sdk/client-sqs": 3.1169.0
   "@azure/identity": 4.13.0
   "@azure/storage-blob": 12.32.0
-  "@biomejs/biome": 2.6.8
   "@bufbuild/protobuf": 2.17.0
-  "@changesets/cli": 2.31.1
   "@clickhouse/client": 1.23.1
   "@cloudamqp/amqp-client": 4.1.1
   "@fastify/otel": 0.21.2
@@ -58,7 +56,7 @@ catalog:
   "@nestjs/common": 11.2.14 # the last major that is CommonJS
   "@nestjs/core": 11.2.14
   "@noble/ciphers": 2.4.0
-  "@opentelemetry/api": 1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
+  "@opentelemetry/api": ~1.9.0 # the newest minor that the 2.x SDK accepts; the 3.x SDK needs Node 22
   "@opentelemetry/context-async-hooks": 2.12.1
   "@opentelemetry/core": 2.12.1
   "@opentelemetry/exporter-trace-otlp-proto": 0.223.2
@@ -73,7 +71,6 @@ catalog:
   "@types/pg": 8.23.1
   "@types/proper-lockfile": 4.1.4
   "@types/pg-copy-streams": 1.2.5
-  "@types/node": 20.19.43
   "@types/picomatch": 4.0.2
   "@types/react": 19.3.4
   "@types/react-dom": 19.3.0
@@ -88,7 +85,6 @@ catalog:
   aws4: 1.13.2
   avsc: 5.7.9
   axe-core: 4.14.1
-  dependency-cruiser: 17.3.9
   eventsource-parser: 3.0.6
   fastify: 5.12.10
   fs-native-extensions: 1.5.0 # 1.6.0 crashes on Node 20
@@ -104,20 +100,16 @@ catalog:
   hyparquet-writer: 0.17.0
   ioredis: 6.2.0
   jest: 30.5.2
-  jiti: 2.7.0
+  jiti: ^2.7.0
   kafkajs: 2.2.4
-  knip: 6.44.2
   kysely: 0.28.21 # 0.29 needs Node 22
   lz4-napi: 2.10.0
-  oxlint: 1.94.0
-  oxlint-tsgolint: 7.0.2008
   picomatch: 4.0.7
   pino: 10.4.0
   playwright-core: 1.66.1
-  prom-client: 15.1.3
+  prom-client: ^15.1.3
   proper-lockfile: 4.1.2
   protobufjs: 7.6.6
-  publint: 0.3.25
   pg: 8.23.1
   pg-copy-streams: 7.0.0
   mongodb: 7.9.0
@@ -135,22 +127,18 @@ catalog:
   sodium-native: 5.1.0
   ts-jest: 29.4.15
   tsx: 4.23.15
-  turbo: 2.11.11
   typedoc: 0.28.20
   typedoc-plugin-markdown: 4.14.1
-  typescript: 7.0.2
-  undici: 7.30.2
+  undici: ^7.30.2
   uplot: 1.6.32
   vite: 8.4.0
   vitepress: 1.6.4
-  vitest: 4.1.12
-  "@vitest/coverage-v8": 4.1.12
   vue: 3.5.48
   vscode-languageserver-textdocument: 1.0.16
   winston: 3.19.0
   ws: 8.23.0
   xxhash-wasm: 1.1.0
-  yaml: 2.9.1
+  yaml: ^2.9.1
   yaml-language-server: 1.21.0
   zeromq: 6.8.0
-  zod: 4.6.7
+  zod: ^4.6.7

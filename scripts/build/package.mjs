@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
 import { build } from "esbuild";
 import { root } from "../workspace.mjs";
@@ -52,7 +53,7 @@ export async function bundlePackage(found) {
     sourcesContent: false,
   });
   const loader = join(dist, "zod.cjs");
-  if (found.manifest.dependencies?.zod) writeOutput(loader, readFileSync(join(root, "scripts/build/zod.cjs")));
+  if (found.manifest.dependencies?.zod) writeOutput(loader, zodLoader());
   for (const { path, text } of outputFiles) writeOutput(path, withZodLoader(text, relative(dirname(path), loader)));
   const current = new Set(outputFiles.map(({ path }) => path));
   for (const name of readdirSync(dist, { recursive: true, encoding: "utf8" })) {
@@ -77,6 +78,11 @@ function externalExcept(bundled) {
         kind === "entry-point" || bundled.includes(path) ? undefined : { external: true },
       ),
   };
+}
+
+function zodLoader() {
+  const { version } = createRequire(import.meta.url)("zod/package.json");
+  return readFileSync(join(root, "scripts/build/zod.cjs"), "utf8").replace("@VERSION", `@${version}`);
 }
 
 /**

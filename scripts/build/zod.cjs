@@ -1,5 +1,3 @@
-// Loads the installed zod, unless the mqb command already has the same version in memory. A second copy is about 100 modules,
-// and would be the largest part of a plugin's startup.
-const { version } = require("zod/package.json");
-
-module.exports = Reflect.get(globalThis, Symbol.for(`mqb.zod@${version}`)) ?? require("zod");
+// Loads the installed zod, unless the mqb command has in memory the version with which this package was built. A second copy
+// is about 100 modules, and would be the largest part of a plugin's startup. The build fills in the version.
+module.exports = Reflect.get(globalThis, Symbol.for("mqb.zod@VERSION")) ?? require("zod");

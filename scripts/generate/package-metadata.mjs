@@ -5,17 +5,21 @@ import { read } from "./outputs.mjs";
 
 /**
  * Gives every published package the root's license file and repository links, and a `prepack` check, and makes
- * `@mqb/all` depend on every plugin. Also updates `manifest` for the generators that run later.
+ * `@mqb/all` depend on every plugin. The root gets their version.
+ * Also updates `manifest` for the generators that run later.
  * @param {import("./outputs.mjs").Outputs} outputs
  * @param {WorkspacePackage[]} packages
  * @throws If the published packages have different versions.
  */
 export function generateMetadata(outputs, packages) {
-  const { homepage } = JSON.parse(read("package.json") ?? "");
+  const workspace = JSON.parse(read("package.json") ?? "");
+  const { homepage } = workspace;
   const published = packages.filter(({ manifest }) => manifest.private !== true);
   const versions = new Set(published.map(({ manifest }) => manifest.version));
   if (versions.size > 1)
     throw new Error(`published packages must share one version; found ${[...versions].join(", ")}`);
+
+  outputs.json("package.json", { ...workspace, version: [...versions][0] });
 
   // A pattern would also match the private packages, and Changesets fails on their missing versions.
   const changesets = JSON.parse(read(".changeset/config.json") ?? "");

@@ -60,16 +60,21 @@ it.each(["packages/bridge", "plugins/kafka"])("%s installs no package with an in
   expect(withScript.map(([, { name }]) => name)).toEqual([]);
 });
 
-// It is outside the workspace, so that it can be copied. In a clone it runs with the dependencies of examples/package.json.
-it("the order service pins the versions of the catalog", () => {
+// npm installs both, and cannot read `catalog:`. In a clone, the example runs with the dependencies of examples/package.json.
+it.each(["package.json", "examples/order-service/package.json"])("%s pins the versions of the workspace", (file) => {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
-  const catalog = read("pnpm-workspace.yaml")
-    .replace(/"| #.*/g, "")
-    .split("\n");
-  const { dependencies, devDependencies } = JSON.parse(read("examples/order-service/package.json"));
+  const [, catalog = ""] = read("pnpm-workspace.yaml").replaceAll('"', "").split("\ncatalog:\n");
+  const entries = Array.from(catalog.matchAll(/^ {2}(\S+): [\^~]?(\S+)/gm), ([, name, version]) => [name, version]);
+  const versions = { ...JSON.parse(read("package.json")).devDependencies, ...Object.fromEntries(entries) };
+  const { dependencies, devDependencies } = JSON.parse(read(file));
 
   const outdated = Object.entries<string>({ ...dependencies, ...devDependencies }).filter(
-    ([name, version]) => !manifests.has(name) && !catalog.includes(`  ${name}: ${version}`),
+    ([name, version]) => !manifests.has(name) && (version !== versions[name] || version === "catalog:"),
   );
   expect(outdated).toEqual([]);
+});
+
+// With an exact version, npm gives each package its own copy as soon as the application has a newer one.
+it.each(["zod", "undici", "yaml", "prom-client"])("the packages accept a range of %s", (name) => {
+  expect(readFileSync(join(root, "pnpm-workspace.yaml"), "utf8")).toContain(`\n  ${name}: ^`);
 });
