@@ -15,7 +15,7 @@ it("lists every name of an endpoint or middleware, so that a configuration with 
     ({ description: "", schema: {}, ...(aliases ? { aliases } : {}) }) as never;
   const { mqb } = pluginManifest(PACKAGE, {
     name: "@mqb/thing",
-    apiVersion: 1,
+    apiVersion: 2,
     endpoints: { object_store: definition(["objectstore", "s3"]), other: definition() },
     middlewares: { dedup: definition(["deduplication"]) },
   });

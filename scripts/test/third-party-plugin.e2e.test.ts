@@ -185,9 +185,9 @@ describe("a third-party plugin outside the workspace", () => {
     const name = "mqb-plugin-rival";
     app.addPackage(
       name,
-      { mqb: { apiVersion: 1, endpoints: ["countdown"] } },
+      { mqb: { apiVersion: 2, endpoints: ["countdown"] } },
       {
-        "index.js": countdownPlugin(`{ name: "${name}", apiVersion: 1, endpoints: {} }`),
+        "index.js": countdownPlugin(`{ name: "${name}", apiVersion: 2, endpoints: {} }`),
       },
     );
     const { code, output } = await app.mqb("run", "--config", "mqb.yaml");

@@ -62,11 +62,11 @@ describe("common first steps", () => {
   it("plugins info reports a URI scheme that the manifest omits", async () => {
     folder.write(
       "p/package.json",
-      JSON.stringify({ name: "p", type: "module", mqb: { apiVersion: 1, endpoints: ["e"] } }),
+      JSON.stringify({ name: "p", type: "module", mqb: { apiVersion: 2, endpoints: ["e"] } }),
     );
     folder.write(
       "p/index.js",
-      `export default { [Symbol.for("mqb.plugin")]: true, name: "p", apiVersion: 1,
+      `export default { [Symbol.for("mqb.plugin")]: true, name: "p", apiVersion: 2,
         endpoints: { e: { description: "", schema: {} } }, schemes: { es: { endpoint: "e" } } };`,
     );
     const { code, stderr } = await folder.mqb(["plugins", "info", "p", "--plugin", "./p"]);

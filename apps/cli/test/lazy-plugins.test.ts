@@ -9,7 +9,7 @@ beforeEach(() => {
   const names = Array.from({ length: 10 }, (_, i) => `mqb-plugin-fake-${i}`);
   folder.write("package.json", JSON.stringify({ dependencies: Object.fromEntries(names.map((name) => [name, "1"])) }));
   for (const [i, name] of names.entries()) {
-    const mqb = { apiVersion: 1, endpoints: [`fake_${i}`], middlewares: [`fake_middle_${i}`], schemes: [`fake-${i}`] };
+    const mqb = { apiVersion: 2, endpoints: [`fake_${i}`], middlewares: [`fake_middle_${i}`], schemes: [`fake-${i}`] };
     folder.write(`node_modules/${name}/package.json`, JSON.stringify({ name, main: "index.js", type: "module", mqb }));
     folder.write(`node_modules/${name}/index.js`, 'throw new Error("IMPORTED");');
   }

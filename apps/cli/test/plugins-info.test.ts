@@ -54,7 +54,7 @@ describe("mqb plugins info", () => {
 
   it("reads the schema of an installed plugin without importing it", async () => {
     folder.write("package.json", JSON.stringify({ dependencies: { "mqb-plugin-broken": "1" } }));
-    const mqb = { apiVersion: 1, endpoints: ["broken", "brk"], schema: "./schema.json" };
+    const mqb = { apiVersion: 2, endpoints: ["broken", "brk"], schema: "./schema.json" };
     folder.write("node_modules/mqb-plugin-broken/package.json", JSON.stringify({ name: "mqb-plugin-broken", mqb }));
     folder.write("node_modules/mqb-plugin-broken/index.js", 'throw new Error("it was imported");');
     const part = { description: "Is broken", aliases: ["brk"], input: true, output: false };

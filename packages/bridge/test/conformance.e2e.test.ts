@@ -11,7 +11,7 @@ testMiddleware(
   {
     plugin: definePlugin({
       name: "code",
-      apiVersion: 1,
+      apiVersion: 2,
       middlewares: {
         mine: toMiddlewareDefinition("mine", () => ({ onReceive: selectMessages, onSend: selectMessages })),
       },

@@ -114,7 +114,7 @@ describe("publishers", () => {
   it("can be referenced by name", () => {
     const ref = definePlugin({
       name: "ref",
-      apiVersion: 1,
+      apiVersion: 2,
       endpoints: {
         ref: defineEndpoint({
           description: "",

@@ -7,7 +7,7 @@ import { INPUT, OUTPUT, structural } from "./fake-structural.ts";
 /** Endpoints with every kind of configuration. None can be opened. */
 export const fakePlugin = definePlugin({
   name: "fake",
-  apiVersion: 1,
+  apiVersion: 2,
   endpoints: {
     null: defineEndpoint({ description: "", schema: z.strictObject({}), output: OUTPUT }),
     file: defineEndpoint({

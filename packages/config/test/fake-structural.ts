@@ -52,7 +52,7 @@ type Switching = z.output<typeof switching>;
 /** Composite endpoints and their URI forms. */
 export const structural = definePlugin({
   name: "structural",
-  apiVersion: 1,
+  apiVersion: 2,
   endpoints: {
     fanout: defineEndpoint<unknown[]>({
       description: "Every branch",

@@ -74,12 +74,12 @@ describe("a number in a field that a schema marks", () => {
       },
     ],
   });
-  const registry = createRegistry([definePlugin({ name: "vault", apiVersion: 1, endpoints: { vault } })]);
+  const registry = createRegistry([definePlugin({ name: "vault", apiVersion: 2, endpoints: { vault } })]);
 
   it("is one of the secrets of its route", () => {
     const unchecked = { ...vault, check: () => [] };
     const lenientRegistry = createRegistry([
-      definePlugin({ name: "vault", apiVersion: 1, endpoints: { vault: unchecked } }),
+      definePlugin({ name: "vault", apiVersion: 2, endpoints: { vault: unchecked } }),
     ]);
     const end = { vault: { pin: 12345678, more: [23456789n, "text"] } };
     const { plan, problems } = checkRoute(lenientRegistry, "r", { input: end, output: end });

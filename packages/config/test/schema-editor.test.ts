@@ -53,7 +53,7 @@ describe("an editor with the schema", () => {
       commands: { copy: (written) => ({ ttl: 60, ...Object(written) }) },
       input: (inner) => inner,
     });
-    const plugin = definePlugin({ name: "cache", apiVersion: 1, middlewares: { cache } });
+    const plugin = definePlugin({ name: "cache", apiVersion: 2, middlewares: { cache } });
     const { diagnostics } = openEditor(configurationSchema(createRegistry([standard, plugin])));
 
     expect(await diagnostics("{ from: a.csv, to: b.csv, steps: [{ cache: { key: id } }] }")).toEqual([]);

@@ -61,7 +61,7 @@ describe("the JSON Schema of a configuration", () => {
   it("has one schema per side if a nested endpoint depends on the side", () => {
     const both = definePlugin({
       name: "both",
-      apiVersion: 1,
+      apiVersion: 2,
       middlewares: {
         tee: defineMiddleware({
           description: "",

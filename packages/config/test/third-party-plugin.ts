@@ -32,7 +32,7 @@ export function thirdPartyPlugin(opened: Opened = cannotOpen): Plugin {
   });
   return definePlugin({
     name: "third-party",
-    apiVersion: 1,
+    apiVersion: 2,
     endpoints: { my_sink: endpoint(z.unknown()), pulsar: endpoint(z.unknown()), my_broker: endpoint(broker) },
     middlewares: {
       my_enricher: defineMiddleware<unknown>({

@@ -169,7 +169,7 @@ describe("schemes", () => {
   });
 
   it("do not suggest installing an installed package", () => {
-    const standard = definePlugin({ name: "@mqb/standard", apiVersion: 1 });
+    const standard = definePlugin({ name: "@mqb/standard", apiVersion: 2 });
     const installed = createRegistry([standard], { packageFor });
     expect(failure(() => endpointFromUri("response:", "output", installed))).toMatchObject({
       message: '"response:" is not available',

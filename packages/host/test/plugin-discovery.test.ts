@@ -23,7 +23,7 @@ function write(path: string, content: string | object): void {
 /** The source of a plugin without imports, which needs no installation. */
 function source(name: string, parts: { endpoints?: string[]; apiVersion?: number } = {}): string {
   const endpoints = Object.fromEntries((parts.endpoints ?? []).map((one) => [one, { description: name, schema: {} }]));
-  return `export default { [Symbol.for("mqb.plugin")]: true, name: ${JSON.stringify(name)}, apiVersion: ${parts.apiVersion ?? 1}, endpoints: ${JSON.stringify(endpoints)} };`;
+  return `export default { [Symbol.for("mqb.plugin")]: true, name: ${JSON.stringify(name)}, apiVersion: ${parts.apiVersion ?? 2}, endpoints: ${JSON.stringify(endpoints)} };`;
 }
 
 function install(name: string, mqb: object | undefined, module: string, folder = ""): void {
@@ -74,7 +74,7 @@ describe("a plugin in MQB_PLUGIN_DIR", () => {
   const inDirectory = (listed: string[] = []) => {
     install(
       "mqb-plugin-a",
-      { apiVersion: 1, endpoints: ["aaa"] },
+      { apiVersion: 2, endpoints: ["aaa"] },
       source("mqb-plugin-a", { endpoints: ["aaa"] }),
       "far",
     );
@@ -87,7 +87,7 @@ describe("a plugin in MQB_PLUGIN_DIR", () => {
   });
 
   it("yields to a dependency of the project that provides the same name", async () => {
-    install("mqb-plugin-b", { apiVersion: 1, endpoints: ["aaa"] }, source("mqb-plugin-b", { endpoints: ["aaa"] }));
+    install("mqb-plugin-b", { apiVersion: 2, endpoints: ["aaa"] }, source("mqb-plugin-b", { endpoints: ["aaa"] }));
     write("package.json", { dependencies: { "mqb-plugin-b": "1" } });
     expect((await loadRegistry(inDirectory(), names("aaa"))).endpoint("aaa")?.plugin).toBe("mqb-plugin-b");
   });
@@ -95,9 +95,9 @@ describe("a plugin in MQB_PLUGIN_DIR", () => {
 
 describe("plugins are found", () => {
   it("among the dependencies of the nearest package.json that carry a manifest, without importing them", () => {
-    install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "throw new Error('imported')");
+    install("mqb-plugin-a", { apiVersion: 2, endpoints: ["aaa"] }, "throw new Error('imported')");
     install("not-a-plugin", undefined, "throw new Error('imported')");
-    install("mqb-plugin-unlisted", { apiVersion: 1, endpoints: ["bbb"] }, "");
+    install("mqb-plugin-unlisted", { apiVersion: 2, endpoints: ["bbb"] }, "");
     write("package.json", { dependencies: { "mqb-plugin-a": "1", "not-a-plugin": "1", "mqb-plugin-gone": "1" } });
     mkdirSync(join(root, "conf/deep"), { recursive: true });
     const found = discover([], join(root, "conf/deep")).filter((plugin) => plugin.origin !== "bundled");
@@ -117,8 +117,8 @@ describe("plugins are found", () => {
   });
 
   it("by package name, directory or file if they are listed", () => {
-    install("mqb-plugin-a", { apiVersion: 1 }, "");
-    write("local/package.json", { name: "local", mqb: { apiVersion: 1, endpoints: ["here"] } });
+    install("mqb-plugin-a", { apiVersion: 2 }, "");
+    write("local/package.json", { name: "local", mqb: { apiVersion: 2, endpoints: ["here"] } });
     write("lone.mjs", "");
     const found = discover(["mqb-plugin-a", "./local", "./lone.mjs"]);
     expect(found.slice(0, 3).map((plugin) => [plugin.name, plugin.origin])).toEqual([
@@ -156,8 +156,8 @@ describe("plugins are found", () => {
 
 describe("only what a configuration names is imported", () => {
   it("and the rest is known for suggestions", async () => {
-    install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, source("mqb-plugin-a", { endpoints: ["aaa"] }));
-    install("mqb-plugin-b", { apiVersion: 1, endpoints: ["bbb"] }, "throw new Error('imported')");
+    install("mqb-plugin-a", { apiVersion: 2, endpoints: ["aaa"] }, source("mqb-plugin-a", { endpoints: ["aaa"] }));
+    install("mqb-plugin-b", { apiVersion: 2, endpoints: ["bbb"] }, "throw new Error('imported')");
     write("package.json", { dependencies: { "mqb-plugin-a": "1" }, optionalDependencies: { "mqb-plugin-b": "1" } });
     const registry = await loadRegistry(discover(), names("aaa", "title"));
     expect(registry.plugins.map((plugin) => plugin.name)).toEqual(["mqb-plugin-a"]);
@@ -166,7 +166,7 @@ describe("only what a configuration names is imported", () => {
   });
 
   it("and a package that is installed is never suggested", async () => {
-    install("@mqb/kafka", { apiVersion: 1 }, "");
+    install("@mqb/kafka", { apiVersion: 2 }, "");
     write("package.json", { dependencies: { "@mqb/kafka": "1" } });
     expect((await loadRegistry(discover(), names())).packageFor("endpoint", "kafka")).toBeUndefined();
   });
@@ -189,7 +189,7 @@ describe("a plugin that cannot be used", () => {
   };
 
   it("imports all providers of a shared endpoint", async () => {
-    const shared = { apiVersion: 1, endpoints: ["sql"], shared: ["sql"] };
+    const shared = { apiVersion: 2, endpoints: ["sql"], shared: ["sql"] };
     const module = (name: string) =>
       source(name, { endpoints: ["sql"] }).replace('"description"', '"shared":true,"description"');
     for (const name of ["mqb-plugin-a", "mqb-plugin-b"]) install(name, shared, module(name));
@@ -200,8 +200,8 @@ describe("a plugin that cannot be used", () => {
   });
 
   it("names both packages that claim a name which is used", async () => {
-    install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "");
-    install("mqb-plugin-b", { apiVersion: 1, endpoints: ["aaa"] }, "");
+    install("mqb-plugin-a", { apiVersion: 2, endpoints: ["aaa"] }, "");
+    install("mqb-plugin-b", { apiVersion: 2, endpoints: ["aaa"] }, "");
     const error = await loading();
     expect(error.code).toBe("MQB_CORE_DUPLICATE_NAME");
     expect(error.message).toMatch(/"aaa".*mqb-plugin-a and mqb-plugin-b/);
@@ -210,7 +210,7 @@ describe("a plugin that cannot be used", () => {
   it("is overridden by a listed plugin", async () => {
     install(
       "mqb-plugin-a",
-      { apiVersion: 1, endpoints: ["aaa", "more"] },
+      { apiVersion: 2, endpoints: ["aaa", "more"] },
       source("mqb-plugin-a", { endpoints: ["aaa", "more"] }),
     );
     write("package.json", { dependencies: { "mqb-plugin-a": "1" } });
@@ -234,19 +234,19 @@ describe("a plugin that cannot be used", () => {
   });
 
   it("is reported as one that failed to load, with the cause, not as an unknown endpoint", async () => {
-    install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "throw new Error('its own fault')");
+    install("mqb-plugin-a", { apiVersion: 2, endpoints: ["aaa"] }, "throw new Error('its own fault')");
     const error = await loading();
     expect(error).toMatchObject({ code: "MQB_HOST_PLUGIN_LOAD", message: expect.stringContaining("mqb-plugin-a") });
     expect(error.cause!.message).toBe("its own fault");
   });
 
   it("is reported if it is not a plugin, or provides less than its manifest lists", async () => {
-    install("mqb-plugin-a", { apiVersion: 1, endpoints: ["aaa"] }, "export default { name: 'x' }");
+    install("mqb-plugin-a", { apiVersion: 2, endpoints: ["aaa"] }, "export default { name: 'x' }");
     expect(await loading()).toMatchObject({
       code: "MQB_CORE_NOT_A_PLUGIN",
       message: expect.stringContaining("mqb-plugin-a"),
     });
-    install("mqb-plugin-b", { apiVersion: 1, endpoints: ["bbb"] }, source("mqb-plugin-b"));
+    install("mqb-plugin-b", { apiVersion: 2, endpoints: ["bbb"] }, source("mqb-plugin-b"));
     expect(await loading("bbb")).toMatchObject({
       code: "MQB_HOST_PLUGIN_MANIFEST",
       message: expect.stringMatching(/mqb-plugin-b.*endpoint "bbb"/),

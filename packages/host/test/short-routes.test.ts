@@ -11,7 +11,7 @@ const RULES = `
 const jsonSchema = { input: () => ({ type: "object", properties: { schema_file: { type: "string" } } }) };
 const schema = { "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }), jsonSchema } };
 const rules = { description: "", schema, output: (inner) => inner };
-export default { [Symbol.for("mqb.plugin")]: true, name: "rules", apiVersion: 1, middlewares: { rules } };
+export default { [Symbol.for("mqb.plugin")]: true, name: "rules", apiVersion: 2, middlewares: { rules } };
 `;
 
 async function start(route: object = { from: "in.jsonl", steps: ["metrics"], to: "${file:secret}.jsonl" }) {

@@ -52,7 +52,7 @@ describe("testConnector", () => {
 
 describe("testManifest", () => {
   const plugin = definePlugin({ ...queuePlugin(), schemes: { queue: { endpoint: "queue", config: () => ({}) } } });
-  const complete = { apiVersion: 1, endpoints: ["queue"], schemes: ["queue"] };
+  const complete = { apiVersion: 2, endpoints: ["queue"], schemes: ["queue"] };
 
   it.each([
     ["accepts a complete manifest", complete, undefined],

@@ -122,7 +122,7 @@ function deadLetterStore(config: FileConfig, suffix: string): RetainedLog | stri
 
 export default definePlugin({
   name: "@mqb/file",
-  apiVersion: 1,
+  apiVersion: 2,
   endpoints: { file },
   schemes: { file: fileScheme },
   controlMetadata: FORMAT_CONTROL_KEYS,

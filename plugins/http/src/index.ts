@@ -15,7 +15,7 @@ declare module "@mqb/core/plugin" {
 
 export default definePlugin({
   name: "@mqb/http",
-  apiVersion: 1,
+  apiVersion: 2,
   endpoints: { http },
   controlMetadata,
   schemes: { http: httpScheme, https: httpsScheme },

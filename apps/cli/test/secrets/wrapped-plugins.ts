@@ -118,6 +118,6 @@ const REAL: Readonly<Record<string, EndpointDefinition>> = {
 
 export default definePlugin({
   name: "wrapped",
-  apiVersion: 1,
+  apiVersion: 2,
   endpoints: Object.fromEntries(Object.entries(REAL).map(([name, real]) => [`wrapped_${name}`, wrapped(real)])),
 });

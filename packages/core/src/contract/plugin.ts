@@ -6,7 +6,7 @@ import type { StateStore, StoreOptions } from "./store.ts";
 import type { SchemeDefinition } from "./uri.ts";
 
 /** The plugin API version. It increases with every breaking change. */
-export const API_VERSION = 1;
+export const API_VERSION = 2;
 
 /** Passed to a state store when it is opened. */
 export type StoreContext = Pick<OpenContext, "log" | "clock" | "baseDir" | "local" | "readOnly" | "assertWritable">;

@@ -35,7 +35,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ),
   API_VERSION: config<{ plugin: string; offered: unknown; wanted: string }>(
     (p) => `plugin ${p.plugin} requires plugin API version ${p.offered}; this mqb supports ${p.wanted}`,
-    (p) => `install a version of ${p.plugin} that is compatible with this mqb, or update mqb`,
+    (p) => `install versions of ${p.plugin} and mqb that belong together; to port a plugin, see the changelog of mqb`,
   ),
   DUPLICATE_NAME: config<{ what: string; name: string; first: string; second: string }>(
     (p) => `the ${p.what} "${p.name}" is provided by two plugins: ${p.first} and ${p.second}`,

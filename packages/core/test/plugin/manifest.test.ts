@@ -4,7 +4,7 @@ import { readManifest } from "../../src/plugin/manifest.ts";
 describe("the manifest of a package", () => {
   it("lists what the plugin provides", () => {
     const mqb = {
-      apiVersion: 1,
+      apiVersion: 2,
       endpoints: ["kafka"],
       schemes: ["kafka"],
       services: ["expressions"],
@@ -26,9 +26,9 @@ describe("the manifest of a package", () => {
 
   it.each([
     [[], "it must be an object"],
-    [{ apiVersion: 1, endpoints: "kafka" }, '"endpoints" must be a list of names'],
-    [{ apiVersion: 1, stores: [1] }, '"stores" must be a list of names'],
-    [{ apiVersion: 1, schema: true }, '"schema" must be a path'],
+    [{ apiVersion: 2, endpoints: "kafka" }, '"endpoints" must be a list of names'],
+    [{ apiVersion: 2, stores: [1] }, '"stores" must be a list of names'],
+    [{ apiVersion: 2, schema: true }, '"schema" must be a path'],
   ])("%j is rejected", (mqb, reason) => {
     expect(() => readManifest({ mqb }, "p")).toThrow(
       expect.objectContaining({
@@ -39,7 +39,10 @@ describe("the manifest of a package", () => {
     );
   });
 
-  it.each([[{}], [{ apiVersion: 2 }], [{ apiVersion: "1" }]])("%j has an unsupported API version", (mqb) => {
-    expect(() => readManifest({ mqb }, "p")).toThrow(expect.objectContaining({ code: "MQB_CORE_API_VERSION" }));
-  });
+  it.each([[{}], [{ apiVersion: 1 }], [{ apiVersion: 3 }], [{ apiVersion: "2" }]])(
+    "%j has an unsupported API version",
+    (mqb) => {
+      expect(() => readManifest({ mqb }, "p")).toThrow(expect.objectContaining({ code: "MQB_CORE_API_VERSION" }));
+    },
+  );
 });

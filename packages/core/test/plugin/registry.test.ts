@@ -104,17 +104,17 @@ describe("a registry rejects", () => {
     ["a function", () => {}, "a function is not"],
     ["null", null, "null is not"],
     ["undefined", undefined, "nothing"],
-    ["a look-alike without the brand", { name: "almost", apiVersion: 1 }, '"almost"'],
+    ["a look-alike without the brand", { name: "almost", apiVersion: 2 }, '"almost"'],
   ])("%s as a plugin", (_, value, text) => {
     const error = registryError(value);
     expect(error).toMatchObject({ code: "MQB_CORE_NOT_A_PLUGIN", kind: "config" });
     expect(error.message).toContain(text);
   });
 
-  it.each([[0], [2], ["1"], [undefined]])("a plugin made for API version %s, naming both sides", (apiVersion) => {
+  it.each([[1], [3], ["2"], [undefined]])("a plugin made for API version %s, naming both sides", (apiVersion) => {
     const error = registryError(plugin({ name: "p", apiVersion: apiVersion as number }));
     expect(error).toMatchObject({ code: "MQB_CORE_API_VERSION", kind: "config" });
-    expect(error.message).toBe(`plugin p requires plugin API version ${apiVersion}; this mqb supports 1`);
+    expect(error.message).toBe(`plugin p requires plugin API version ${apiVersion}; this mqb supports 2`);
   });
 
   const duplicates: [string, Partial<PluginDefinition>, Partial<PluginDefinition>][] = [
@@ -156,8 +156,8 @@ describe("a registry rejects", () => {
 
 describe("a plugin", () => {
   it("is recognized by its brand, so that two copies of core agree", () => {
-    expect(isPlugin(definePlugin({ name: "p", apiVersion: 1 }))).toBe(true);
-    expect(isPlugin({ name: "p", apiVersion: 1, [Symbol.for("mqb.plugin")]: true })).toBe(true);
-    expect(isPlugin({ name: "p", apiVersion: 1 })).toBe(false);
+    expect(isPlugin(definePlugin({ name: "p", apiVersion: 2 }))).toBe(true);
+    expect(isPlugin({ name: "p", apiVersion: 2, [Symbol.for("mqb.plugin")]: true })).toBe(true);
+    expect(isPlugin({ name: "p", apiVersion: 2 })).toBe(false);
   });
 });

@@ -69,4 +69,4 @@ const shelf = defineEndpoint<Settings>({
   },
 });
 
-export default definePlugin({ name: "mqb-plugin-shelf", apiVersion: 1, endpoints: { shelf } });
+export default definePlugin({ name: "mqb-plugin-shelf", apiVersion: 2, endpoints: { shelf } });

@@ -10,7 +10,7 @@ import { workspacePlugins } from "./workspace.ts";
 /** A third-party middleware. */
 const custom = definePlugin({
   name: "a plugin of the host",
-  apiVersion: 1,
+  apiVersion: 2,
   middlewares: {
     custom_one: { description: "", schema: ANY_CONFIG, input: (inner) => inner, output: (inner) => inner },
   },

@@ -131,7 +131,7 @@ async function run(seed: number) {
   if (replies) sink.replyWith((one) => new Message(`re: ${one.text()}`));
   const host = definePlugin({
     name: "host",
-    apiVersion: 1,
+    apiVersion: 2,
     middlewares: { drops_some: dropping((one) => one.text().includes("dropped")) },
   });
   const violations: string[] = [];
