@@ -21,11 +21,13 @@ async function table(_: Lab, { db }: Source): Promise<Target> {
   };
 }
 
+/** The collection starts with many documents of an application. */
 const collection = (own: object) => async (lab: Lab) => {
   const { collection: documents, endpoint } = await mongodb(lab);
+  await documents.insertMany(Array.from({ length: 500 }, () => ({ isOther: true })));
   return {
     output: (options?: object) => endpoint({ format: "raw", ...own, ...options }),
-    rows: async () => (await documents.find().sort("id").toArray()).map(({ id, v }) => `${id}|${v}`),
+    rows: async () => (await documents.find({ isOther: null }).sort("id").toArray()).map(({ id, v }) => `${id}|${v}`),
   };
 };
 
