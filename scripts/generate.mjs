@@ -80,7 +80,8 @@ async function documents() {
     if (!page.startsWith("docs/reference/")) outputs.file(page, withSnippets(page));
   }
   outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
-  outputs.file("CHANGELOG.md", withUnreleased(read("CHANGELOG.md") ?? "", pendingChangesets()));
+  const changes = pendingChangesets().map(({ text }) => text);
+  outputs.file("CHANGELOG.md", withUnreleased(read("CHANGELOG.md") ?? "", changes));
   outputs.file("README.md", withSnippets("README.md"));
   outputs.file("docs/connectors/README.md", connectorIndex(plugins.filter(isPublic)));
   return outputs;

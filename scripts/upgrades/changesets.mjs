@@ -2,15 +2,15 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../workspace.mjs";
 
-/** The descriptions of the pending changesets: breaking changes first, and then by file name. */
+/** The file names and descriptions of the pending changesets: breaking changes first, and then by file name. */
 export function pendingChangesets() {
   const folder = join(root, ".changeset");
   const names = readdirSync(folder).filter((name) => name.endsWith(".md") && name !== "README.md");
   const changesets = names.sort().map((name) => {
     const [, bumps = "", ...text] = readFileSync(join(folder, name), "utf8").split(/^---\r?$/m);
-    return { isBreaking: /\b(?:minor|major)\s*$/m.test(bumps), text: text.join("---").trim() };
+    return { name, isBreaking: /\b(?:minor|major)\s*$/m.test(bumps), text: text.join("---").trim() };
   });
-  return changesets.sort((a, b) => Number(b.isBreaking) - Number(a.isBreaking)).map(({ text }) => text);
+  return changesets.sort((a, b) => Number(b.isBreaking) - Number(a.isBreaking));
 }
 
 /**

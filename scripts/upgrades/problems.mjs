@@ -22,19 +22,21 @@ export function unannouncedBreaks(released, current, changesets) {
     const isRemovedWithOwner = owner in released && !(owner in current);
     if (isSameDefault(value, current[path]) || isRemovedWithOwner || announced.has(name)) return [];
 
-    const change = path in current ? `changed from ${value || "none"} to ${current[path] || "none"}` : "was removed";
-    return `${path}: ${path in current ? "its default " : ""}${change}; add a changeset that names \`${name}\` and the upgrade step`;
+    const change =
+      path in current ? `its default changed from ${value || "none"} to ${current[path] || "none"}` : "was removed";
+    return `${path}: ${change}; add a changeset that names \`${name}\` and the upgrade step`;
   });
 }
 
 /**
- * A default that only a description gives counts if both descriptions have one. Otherwise one was reworded.
+ * A description that starts or stops to state its default was only reworded.
  * @param {string} released
  * @param {string | undefined} current `undefined` if the name is gone
  */
 function isSameDefault(released, current) {
-  const isReworded = (released === "" || current === "") && `${released}${current}`.endsWith(DESCRIBED);
-  return released === current || isReworded;
+  const stopsStating = released.endsWith(DESCRIBED) && current === "";
+  const startsStating = released === "" && current?.endsWith(DESCRIBED) === true;
+  return released === current || stopsStating || startsStating;
 }
 
 /**
