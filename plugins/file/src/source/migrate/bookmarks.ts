@@ -21,12 +21,19 @@ interface Bookmark {
   /** Relative to the path of the source. A rotation has the path of its log. */
   readonly path: string;
   readonly inode: string;
+  /**
+   * - `empty`: nothing was read, or the file is a document.
+   * - `lines`: plain lines, which have an offset and `crc32`.
+   * - `packed`: it is written compressed or encrypted, and has `digest`.
+   * - `archive`: a compressed rotation of a plain log, which has neither.
+   */
+  readonly kind: "empty" | "lines" | "packed" | "archive";
   /** The stored size when the file was last read. */
   readonly size: number;
-  /** For plain lines: the CRC-32 of those bytes. 0 for a compressed rotation. */
+  /** The CRC-32 of those bytes. */
   readonly crc32: number;
-  /** For a file that is written compressed or encrypted: the start of the SHA-256 of those bytes. */
-  readonly digest: string | undefined;
+  /** The start of their SHA-256. */
+  readonly digest: string;
   /** The record with the index `first` starts at `offset`, and `done` records were delivered. */
   readonly offset: number;
   readonly first: number;
@@ -68,13 +75,14 @@ export function parseBookmarks(detail: string): Bookmarks | undefined {
 
 /** An entry is `pPATHxINODExNUMBERx…`, with the path in hex, and then `xxDIGEST` if it has one. */
 function parseBookmark(entry: string): Bookmark {
-  const [text = "", digest] = entry.slice(1).split("xx");
+  const [text = "", digest = ""] = entry.slice(1).split("xx");
   const [path = "", inode = "0", _createdMs, ...fields] = text.split("x");
   const [size = 0, crc32 = 0, offset = 0, first = 0, done = 0, ...rest] = fields.map(Number);
   const [isUnterminated, hasGrown, hasUnread, rotatedAfter = 0] = rest;
   return {
     path: Buffer.from(path, "hex").toString(),
     inode,
+    kind: kindOf(size, crc32, digest),
     size,
     crc32,
     digest,
@@ -86,6 +94,12 @@ function parseBookmark(entry: string): Bookmark {
     hasUnread: hasUnread === 1,
     rotatedAfter,
   };
+}
+
+function kindOf(size: number, crc32: number, digest: string): Bookmark["kind"] {
+  if (size === 0) return "empty";
+  if (digest !== "") return "packed";
+  return crc32 === 0 ? "archive" : "lines";
 }
 
 /** Files that have not changed since they were read are not opened, so the time does not depend on their size. */
@@ -100,14 +114,14 @@ export async function migrateBookmarks(stored: Bookmarks, baseDir: string, optio
 
   /** Returns `undefined` if the bookmark adds nothing. */
   async function convert(bookmark: Bookmark, name: string, path: string): Promise<Entry | undefined> {
-    const { inode, size, crc32, digest, hasUnread } = bookmark;
+    const { inode, kind, hasUnread } = bookmark;
     const byDigest = files.get(inode);
     const version = hasUnread ? undefined : byDigest?.version;
     // Keep a file that was seen but not started, so that it is found after a rotation or reported as gone.
     const unstarted = hasUnread && !byDigest ? NOT_STARTED : undefined;
 
-    if (size === 0) return unstarted;
-    if (digest === undefined && crc32 !== 0) return { ...ofLines(bookmark), version };
+    if (kind === "empty") return unstarted;
+    if (kind === "lines") return { ...ofLines(bookmark), version };
 
     const found = await locate(inode, dirname(path));
     if (!found) return unstarted;
@@ -159,12 +173,12 @@ function ofLines({ size, crc32, offset, first, done, isUnterminated }: Bookmark)
 
 /** Converts the bookmark of a compressed or encrypted file, which has no offset. */
 async function ofPacked(bookmark: Bookmark, found: FoundFile, packing: StoredBytes["packing"]): Promise<Entry> {
-  const { size, digest, done, hasUnread } = bookmark;
+  const { kind, size, digest, done, hasUnread } = bookmark;
   const started = { ...NOT_STARTED, records: done, skip: done };
   const hasSameSize = Number(found.stats.size) === size;
 
   // A compressed rotation never changes, so its size identifies it.
-  if (digest === undefined) {
+  if (kind === "archive") {
     if (!hasSameSize) return NOT_STARTED;
     return hasUnread ? started : unchangedSince(found);
   }
