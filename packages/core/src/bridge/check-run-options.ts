@@ -20,8 +20,9 @@ const OPTIONS: Readonly<Record<keyof RouteRunOptions, true>> = {
 export function checkRunOptions(route: string, options: RouteRunOptions): void {
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(OPTIONS, name));
   if (unknown !== undefined) {
-    const remedy =
-      "a handler belongs in the configuration, as handler: { run, key, timeout_ms, deterministic }, and so does concurrency";
+    const remedy = /^(?:handler|deterministic|concurrency)/.test(unknown)
+      ? "write handler: { run, key, timeout_ms, deterministic } and concurrency in the configuration"
+      : `the options are ${Object.keys(OPTIONS).join(", ")}`;
     throw new TypeError(`route "${route}" has no option "${unknown}" in its third argument; ${remedy}`);
   }
 
