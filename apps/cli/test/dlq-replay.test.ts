@@ -451,6 +451,7 @@ describe("a letter of release 0.1.0", () => {
 
   it.each([
     ["output", { steps: [HASH], ...under("out.jsonl", FIXED) }, [{ ...ORDER, t: 6 }]],
+    ["output", { handler: "./handler.mjs", ...under("out.jsonl", HASH) }, [{ ...ORDER, card: HASHED, handled: 1 }]],
     ["handler", { steps: [HASH], handler: "./handler.mjs" }, [{ ...ORDER, handled: 1 }]],
   ])("that failed in the %s continues there", async (step, route, expected) => {
     folder.write("handler.mjs", HANDLER);
@@ -461,6 +462,7 @@ describe("a letter of release 0.1.0", () => {
 
   it.each([
     ["in an unknown step of the source", "input", undefined, { steps: [REMOVE] }, "does not record the steps"],
+    ["before or after a mask", "output", undefined, { steps: [HASH], handler: "./handler.mjs" }, "which hides fields"],
     ["in a handler that the configuration lacks", "handler", undefined, {}, "has not passed the route's handler"],
     [
       "in a dlq, which may have wrapped the handler",

@@ -59,7 +59,12 @@ export const DEAD_LETTERS: Record<string, Scenario> = {
       const { files } = installation;
       files.write("handler.mjs", "export default (message) => ({ handled: message.json().n / 10 });");
       files.write("mqb.yaml", files.read("mqb.yaml").replace(/,\{("handler":"[^"]*")\}\]/, "],$1"));
-      for (const command of [REPLAY, `${RUN} < in.jsonl`]) await installation.succeed(command);
+
+      // The letters may or may not have passed the removal, so the replay needs a configuration without it.
+      const refused = await installation.run(REPLAY);
+      assert.match(refused.stdout + refused.stderr, /which hides fields/);
+      files.write("replay.yaml", files.read("mqb.yaml").replace(',"remove":"id"', ""));
+      for (const command of [`${REPLAY} -c replay.yaml`, `${RUN} < in.jsonl`]) await installation.succeed(command);
     },
     delivered: ({ files }) => idsIn(files.read("out.jsonl"), "handled"),
     formats: {},

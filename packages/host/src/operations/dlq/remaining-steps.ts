@@ -30,6 +30,7 @@ export interface RemainingSteps {
 export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Capture): RemainingSteps | string {
   const isOfRoute = capture.path === ROUTE_CAPTURE;
   const progress = progressOf(metadata) ?? firstReleaseProgress(metadata, plan, capture);
+  if (typeof progress === "string") return progress;
 
   // The configuration that replays the letters of an application cannot name its handler, which they may have passed.
   const hasHandler = plan.handler !== undefined || progress?.passed.includes(HANDLER);
@@ -72,16 +73,27 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
 /**
  * Infers the progress of a letter from release 0.1.0, which recorded only the side on which the message failed. As in that
  * release, the steps are taken to be unchanged. Returns `undefined` for a later letter, and for a failure in the source's steps.
+ * Returns the reason for a refusal if the replay could skip a mask.
  */
-function firstReleaseProgress(metadata: Metadata, plan: RoutePlan, capture: Capture): ReturnType<typeof progressOf> {
+function firstReleaseProgress(
+  metadata: Metadata,
+  plan: RoutePlan,
+  capture: Capture,
+): ReturnType<typeof progressOf> | string {
   const step = metadata.get(DEAD_LETTER.step);
   if (metadata.has(DEAD_LETTER.format) || (step !== "output" && step !== "handler")) return undefined;
 
   // In 0.1.0, a configuration's handler was a step of the target. A letter of the target has therefore not passed it.
   const awaitsHandler = step === "handler" || plan.handler !== undefined;
   const reached = awaitsHandler || capture.path === ROUTE_CAPTURE ? HANDLER : capture.path;
-  const passed = (stepsBefore(plan, reached) ?? []).map((passedStep) => stepId(plan.name, passedStep));
-  return { passed, awaitsHandler };
+  const passed = stepsBefore(plan, reached) ?? [];
+
+  // Turning that step into the route's handler can move a mask from the target to the source. The letter has not passed such a mask.
+  const mask = step === "output" && plan.handler && capture.path === ROUTE_CAPTURE && passed.find(conceals);
+  if (mask)
+    return `release 0.1.0 did not record whether it has passed ${nameOf(mask)}, which hides fields; for the replay, delete that step if mqb dlq show has the fields hidden, and otherwise move it under to`;
+
+  return { passed: passed.map((one) => stepId(plan.name, one)), awaitsHandler };
 }
 
 function copyBack(passedSteps: number): string {
