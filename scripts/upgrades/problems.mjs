@@ -9,7 +9,7 @@ import { DESCRIBED } from "./surface.mjs";
  * Reports each name that was removed or has another default, unless a changeset has it in backticks.
  * @param {Surface} released
  * @param {Surface} current
- * @param {string[]} changesets their texts
+ * @param {string[]} changesets the description of each
  * @returns {string[]}
  */
 export function unannouncedBreaks(released, current, changesets) {

@@ -247,7 +247,8 @@ export function checkCheckpointFormat(
   const record = tryParseJson(text);
   if (!isMap(record)) return;
 
-  // Each kind of source counts its own versions. The position of another source is rejected for that, and can be reset.
+  // Check only this source's position, because each kind of source has its own versions. Otherwise a route that was changed
+  // from a file to a table would report a newer release, and `mqb checkpoint reset` would refuse too.
   const isOfOtherSource = source !== undefined && typeof record["source"] === "string" && record["source"] !== source;
   if (!isOfOtherSource) format.check(store, record["mqb_checkpoint"]);
 }

@@ -36,7 +36,7 @@ export async function rejectFormerMirror(collection: Collection): Promise<void> 
     if (!(await sample.catch(ignore(UNAUTHORIZED)))?.some(hasKeyAsId)) continue;
 
     const evidence = "its documents have the key of their row as _id";
-    // An untyped date or decimal would be another `_id` than the stored one.
+    // Also name `typed_values`. Without it, a date or decimal key becomes a string, and matches no stored `_id`.
     const hint =
       "set apply_changes: true and typed_values: true on the output to keep applying updates and deletes, or apply_changes: false to store a log of events";
     throw changeErrors.WERE_APPLIED({ target: `the collection ${collection.namespace}`, evidence }, { hint });

@@ -41,7 +41,7 @@ function stoppedIn(name: string): Scenario {
   };
 }
 
-/** The new contents have the same inode and length, so only their bytes show that the offset no longer applies. */
+/** The file is overwritten in place with as many bytes, so only a comparison of the bytes shows the change. */
 function rewritten(route: object, name: string): Scenario {
   return { ...fileToFile, route, feed: ({ files }, ids) => files.write(name, jsonLines(ids)) };
 }
