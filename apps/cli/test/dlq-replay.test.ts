@@ -452,6 +452,7 @@ describe("a letter of release 0.1.0", () => {
   it.each([
     ["output", { steps: [HASH], ...under("out.jsonl", FIXED) }, [{ ...ORDER, t: 6 }]],
     ["output", { handler: "./handler.mjs", ...under("out.jsonl", HASH) }, [{ ...ORDER, card: HASHED, handled: 1 }]],
+    ["output", { steps: [FIXED], handler: "./handler.mjs" }, [{ ...ORDER, handled: 1 }]],
     ["handler", { steps: [HASH], handler: "./handler.mjs" }, [{ ...ORDER, handled: 1 }]],
   ])("that failed in the %s continues there", async (step, route, expected) => {
     folder.write("handler.mjs", HANDLER);

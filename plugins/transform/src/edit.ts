@@ -223,7 +223,9 @@ export const edit = defineMiddleware<EditSettings>({
         command: "mqb copy customers.jsonl 'shared.jsonl|edit?hash=email&mask=card&mask_keep_last=4'",
       },
     ],
-    conceals: (written) => ["hash", "mask", "remove", "keep"].some((option) => Object(written)[option] != null),
+    // A replay passes the validated options, in which an absent list is empty.
+    conceals: (written) =>
+      ["hash", "mask", "remove", "keep"].flatMap((option) => Object(written)[option] ?? []).length > 0,
     copy(written, { movesRecords }) {
       rejectLiterals(written);
       return movesRecords && Object(written).keep != null ? { on_omitted: "fail", ...Object(written) } : written;
