@@ -1714,6 +1714,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
       fzstd:
         specifier: 'catalog:'
         version: 0.1.1
@@ -2090,6 +2093,9 @@ importers:
       '@mqb/sql':
         specifier: workspace:*
         version: link:../../packages/sql
+      '@mqb/state':
+        specifier: workspace:*
+        version: link:../../packages/state
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -3406,6 +3412,9 @@ importers:
       '@mqb/http-bulk':
         specifier: workspace:*
         version: link:../../plugins/http-bulk
+      '@mqb/kafka':
+        specifier: workspace:*
+        version: link:../../plugins/kafka
       '@mqb/mongodb':
         specifier: workspace:*
         version: link:../../plugins/mongodb

@@ -17,7 +17,7 @@ groups:
         expr: sum by (job, route) (increase(mqb_route_messages_total{outcome=~"dropped|rejected"}[5m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "Route {{ $labels.route }} dropped failed messages; add a dead_letter to keep them"
+          summary: "Route {{ $labels.route }} dropped messages, or its source lost some; see its log"
       - alert: MqbDeadLetters
         expr: sum by (job, route) (increase(mqb_route_messages_total{outcome="dead_lettered"}[15m])) > 0
         labels: { severity: warning }

@@ -26,4 +26,4 @@ const route = bridge.route("convert", {
 await route.start();
 const { outcome, accounting, drops } = await route.done;
 console.log(`${outcome}: ${accounting.received} received, ${accounting.delivered} delivered`);
-for (const { code, count, cause } of drops) console.log(`dropped ${count}: ${code}, ${cause}`);
+for (const { code, count, cause } of drops) console.log(`${count} failed: ${code}, ${cause}`);

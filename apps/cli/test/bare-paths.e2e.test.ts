@@ -38,8 +38,8 @@ describe("a bare path", () => {
   it("writes multi-line JSON as one line of a .jsonl file, without changing its values", async () => {
     folder.write("in.txt", '{\r\n  "n": 12345678901234567890,\n  "s": "a\\n  b"\n}\n;not\njson;1\n2;');
     const { stderr } = await copy("in.txt?format=raw&delimiter=;", "out.jsonl");
-    expect(read("out.jsonl")).toBe('{"n": 12345678901234567890,"s": "a\\n  b"}\nnot\njson\n1\n2\n');
-    expect(stderr).toContain("2 record(s) contain the delimiter");
+    expect(read("out.jsonl")).toBe('{"n": 12345678901234567890,"s": "a\\n  b"}\n');
+    expect(stderr).toContain("would be read back as several records");
   });
 
   it("fails if the source does not exist", async () => {

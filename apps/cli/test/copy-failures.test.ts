@@ -82,11 +82,11 @@ describe("a copy that reads the same rows in every run", () => {
 });
 
 it.each([
-  ["fail", 1],
-  ["drop", 0],
+  ["fail", /to the dead letters/],
+  ["drop", /dropped /],
 ])(
-  "after a signal, a drop by an input that cannot redeliver under on_error: %s exits with %d",
-  async (policy, code) => {
+  "after a signal, an invalid message of an input that cannot redeliver under on_error: %s does not fail the run",
+  async (policy, logged) => {
     folder.write("in.jsonl", ROWS);
     folder.write(
       "mqb.yaml",
@@ -98,7 +98,7 @@ it.each([
         output: { file: { path: out.csv, format: csv } }`,
     );
     const run = startMain(["run", "-c", "mqb.yaml", "--no-metrics"], { cwd: folder.path });
-    await Promise.any([run.waitFor(/dropped /), run.waitFor(/dropped /, "stdout")]);
-    expect((await run.stop()).code).toBe(code);
+    await Promise.any([run.waitFor(logged), run.waitFor(logged, "stdout")]);
+    expect((await run.stop()).code).toBe(0);
   },
 );

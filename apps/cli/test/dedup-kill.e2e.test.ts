@@ -31,7 +31,7 @@ const config = (store: string, drains: boolean): string => `routes:
       middlewares: [{ deduplication: { store: "${store}", ttl_seconds: 3600, key: "\${message:payload}" } }]
       file: { path: in.txt, format: raw, mode: group_subscribe, group_id: g }
     output:
-      file: { path: out.txt, format: raw }
+      file: { path: out.txt, format: raw, fsync: batch }
       middlewares: [{ delay: { delay_ms: 3 } }]
 `;
 

@@ -80,8 +80,8 @@ describe("mqb run", () => {
     ],
     [
       "input: {file: {path: in.jsonl, format: raw}}, output: {http: {url: 'API/400'}}",
-      `dropped record 1 of in.jsonl: ${HTTP_400}`,
-      `${SAVE}, add \`dead_letter: { file: { path: rejected.jsonl } }\` to the route`,
+      `completed: dead-lettered 1 messages: record 1 of in.jsonl: ${HTTP_400}`,
+      "for a drain to succeed despite such messages, set dead_letter or on_error: drop",
     ],
   ])("%s", async (route, message, hint) => {
     expect(await run(route)).toMatchObject({ code: 1, error: { message, hint, route: "enrich" } });

@@ -52,7 +52,7 @@ describe("mqb explain", () => {
     expect(orders).toContain("written but not yet acknowledged");
     expect(ticks).toContain("at_most_once");
     expect(ticks).toContain("Messages in flight when the process crashes");
-    expect(ticks).toContain("Messages that fail. Set dead_letter");
+    expect(ticks).toContain(".mqb/mqb-route-ticks/dead-letters.jsonl");
     expect(ticks).toContain("The route ends when");
     expect(ticks).toContain("A batch can reach the target before an older one");
   });
@@ -126,7 +126,7 @@ it.each<[object, RegExp, RegExp]>([
   [{ from: SQS, max_attempts: 2 }, /2 attempts\. Then it is nacked, and.*one a minute/, /a delivery limit/],
   [{ from: "amqp://broker?queue=q" }, /Then it is nacked/, /a delivery limit/],
   [{ from: "amqp://broker?queue=q", to: `${DATABASE}?table=t&key=id` }, /retried until it succeeds/, /^Nothing/],
-  [{ from: "redis://cache?channel=c" }, /JSON, is logged and dropped/, /crashes.*Messages that fail/],
+  [{ from: "redis://cache?channel=c" }, /JSON, becomes a dead letter in \.mqb/, /crashes.*keep them\.$/],
   [
     { from: "redis://cache?channel=c", dead_letter: "d.jsonl" },
     /Then it becomes a dead letter\. During/,

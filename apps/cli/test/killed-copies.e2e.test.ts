@@ -43,11 +43,12 @@ async function killRepeatedly(source: string, target: string, written: () => num
 }
 
 describe("after a kill -9 at any moment a copy starts again", () => {
-  it("and every row is in the file intact", async () => {
-    await killRepeatedly(GROUP, "file:out.txt?format=raw|delay?delay_ms=6", () => size("out.txt"));
+  it.each(["shared", "batch"])("and every row is in the file intact, with fsync: %s", async (fsync) => {
+    await killRepeatedly(GROUP, `file:out.txt?format=raw&fsync=${fsync}|delay?delay_ms=6`, () => size("out.txt"));
     const written = readFileSync(file("out.txt"), "utf8").split("\n").slice(0, -1);
     expect(new Set(written)).toEqual(new Set(rows));
-    expect(written.length).toBeLessThan(COUNT + ROUNDS * 50 * 4);
+    // With a shared sync, the number of repeats depends on the time at which the kill arrives.
+    if (fsync === "batch") expect(written.length).toBeLessThan(COUNT + ROUNDS * 50 * 4);
   });
 
   it("and every row is in the part files once, and no partial file is ever visible", async () => {
@@ -59,7 +60,8 @@ describe("after a kill -9 at any moment a copy starts again", () => {
   });
 
   it("and every row is in both files of a fanout, of which one is slower", async () => {
-    const target = "fanout:?to=file:a.txt%3Fformat=raw%7Cdelay%3Fdelay_ms=6&to=file:b.txt%3Fformat=raw";
+    const options = "%3Fformat=raw%26fsync=batch";
+    const target = `fanout:?to=file:a.txt${options}%7Cdelay%3Fdelay_ms=6&to=file:b.txt${options}`;
     await killRepeatedly(GROUP, target, () => size("a.txt"));
     for (const name of ["a.txt", "b.txt"]) {
       const written = readFileSync(file(name), "utf8").split("\n").slice(0, -1);

@@ -6,7 +6,7 @@ import encryption from "@mqb/encryption";
 import expression from "@mqb/expression";
 import lookup from "@mqb/lookup";
 import standard from "@mqb/standard";
-import { CollectingPublisher, fakePlugin, recordingLogger, ScriptedConsumer } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin, recordingLogger, ScriptedConsumer, TempDir } from "@mqb/testkit";
 import transform from "@mqb/transform";
 import { describe, expect, it } from "vitest";
 
@@ -53,7 +53,9 @@ async function run(name: string, options: object, route: object = {}, input: Par
     encoded: { publisher: encoded },
     responder: { publisher: responder },
   });
-  const bridge = createBridge({ registry: createRegistry([...PLUGINS, fakes]), log: recordingLogger() });
+  await using dir = await TempDir.create();
+  const registry = createRegistry([...PLUGINS, fakes]);
+  const bridge = createBridge({ registry, baseDir: dir.path, log: recordingLogger() });
   const { encoder, options: defaults } = CASES[name]!;
   const publisher = await bridge.openPublisher({ encoded: {}, middlewares: encoder ? [encoder] : [] });
   await publisher.send(batchOf([new Message('{"v":1,"parts":[1]}')]), new AbortController().signal);

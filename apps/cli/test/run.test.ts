@@ -161,10 +161,10 @@ describe("a run", () => {
     expect((await mqb([])).stderr).toMatch(/route bad: .*is a directory.*\n {2}hint: name a file/);
   });
 
-  it("ends with 1 when messages were dropped", async () => {
+  it("ends with 1 when messages were saved without dead_letter", async () => {
     write("config.yml", drain("a").replace("path: a.txt, format: raw", "path: a.csv, format: csv"));
     const { code, stderr } = await mqb([]);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/route a: dropped 2 messages: /)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/a: completed: dead-lettered 2 messages: /)]);
   });
 
   const unreachable =

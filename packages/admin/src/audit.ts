@@ -19,6 +19,7 @@ export function audit(operation: string, host: Host, parent: Logger): Middleware
 
     const { input, result, replica } = c.var;
     const fields: Record<string, unknown> = { route: knownRoute(input, host), address, replica, status: c.res.status };
+    if (isMap(input) && input["force"] === true) fields["force"] = "true";
     if (c.error) fields["code"] = host.reportError(c.error).code;
     for (const name of RESULT_FIELDS) fields[name] = isMap(result) ? result[name] : undefined;
 

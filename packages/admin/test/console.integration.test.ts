@@ -5,18 +5,18 @@ import { httpStub } from "@mqb/testkit";
 import axe from "axe-core";
 import { chromium, type Page } from "playwright-core";
 import { expect, it, onTestFinished } from "vitest";
-import { serve } from "./support.ts";
+import { serve, serveKeyed } from "./support.ts";
 
 const HOSTILE = '{"id":9223372036854775807,"note":"<img src=x onerror=alert(1)><script>alert(2)</script>"}';
 
-async function openConsole(password = "test-token", replicas: string[] = []) {
+async function openConsole(password = "test-token", replicas: string[] = [], start = serve) {
   const sink = { status: 200, accepted: [] as string[] };
   const stub = await httpStub(({ text }) => {
     if (sink.status === 200) sink.accepted.push(text);
     return { status: sink.status, body: "the sink's explanation" };
   });
   onTestFinished(async () => await stub[Symbol.asyncDispose]());
-  const served = await serve(stub.url, { token: "test-token", readToken: "read-token", replicas });
+  const served = await start(stub.url, { token: "test-token", readToken: "read-token", replicas });
   const browser = await chromium.connectOverCDP(process.env["MQB_TEST_CHROMIUM_URL"]!, { timeout: 90_000 });
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ httpCredentials: { username: "any", password } });
@@ -107,6 +107,27 @@ it("shows a hostile payload exactly in the tap and as a dead letter, and replays
   await shows("No dead letters");
   expect(sink.accepted).toEqual([HOSTILE]);
   expect(problems).toEqual([]);
+});
+
+it("lists the letters in a route's own file, and asks before one could overwrite a newer record", async () => {
+  const { page, produce, sink, click, shows, problems } = await openConsole("test-token", [], serveKeyed);
+  sink.status = 422;
+  produce('{"id":7}');
+  await click("link", "orders");
+  await shows("1 message saved in the dead letters");
+  sink.status = 200;
+  await click("link", "Dead letters");
+  await page.locator("summary").click();
+
+  await click("button", "Replay this message");
+  await shows("1 message could overwrite a newer record");
+  await expectAccessible(page);
+  expect(sink.accepted).toEqual([]);
+
+  await click("button", "Yes, overwrite");
+  await shows("Replayed 1 message.");
+  await shows("No dead letters");
+  expect([sink.accepted, problems]).toEqual([['{"id":7}'], []]);
 });
 
 it("confirms a bulk action with its scope, and offers none while a search is not submitted", async () => {

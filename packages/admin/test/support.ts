@@ -22,6 +22,17 @@ routes:
         - timeout: { timeout_ms: 60000 }
         - dlq: { endpoint: { file: { path: dead.jsonl } } }
 `;
+  return await serveOrders(configuration, options);
+}
+
+/** Like `serve`, but the target replaces a record by the message's `id`, and the route names no place for dead letters. */
+export async function serveKeyed(sinkUrl: string, options: Partial<AdminOptions> = {}) {
+  const input = { file: { path: "in.txt", format: "raw", mode: "group_subscribe", group_id: "orders" } };
+  const output = { http: { url: `${sinkUrl}/\${payload:id}`, method: "PUT" } };
+  return await serveOrders(JSON.stringify({ routes: { orders: { input, output } } }), options);
+}
+
+async function serveOrders(configuration: string, options: Partial<AdminOptions>) {
   const served = await serveConfiguration(configuration, { SINK_PASSWORD: SECRET }, options);
   await expect.poll(() => served.host.execute(operations.routesList, {})).toMatchObject([{ state: "running" }]);
   const produce = (line: string | Uint8Array): void =>

@@ -15,7 +15,7 @@ import {
 } from "../src/index.ts";
 import { contents, texts, through } from "./setup.ts";
 
-it("a command publishes, an event acknowledges, and invalid messages are dropped and counted", async () => {
+it("a command publishes, an event acknowledges, and invalid messages are saved and counted", async () => {
   const seen: number[] = [];
   const handler = handlerByKind({
     double: command(z.object({ n: z.number() }), ({ n }) => ({ n: 2 * n })),
@@ -31,7 +31,7 @@ it("a command publishes, an event acknowledges, and invalid messages are dropped
   const { result, out } = await through(handler, sent);
   expect(texts(out)).toEqual(['{"n":2}', '{"n":10}']);
   expect(seen).toEqual([2]);
-  expect(result.accounting).toMatchObject({ received: 5, delivered: 3, dropped: 2 });
+  expect(result.accounting).toMatchObject({ received: 5, delivered: 3, deadLettered: 2 });
   expect(result.drops.map(({ code }) => code).sort()).toEqual(["MQB_BRIDGE_INVALID", "MQB_CORE_NOT_JSON"]);
 });
 
@@ -93,7 +93,7 @@ it("fails only the message of an invalid entry of a batch", async () => {
     handler,
     [1, 0, 2].map((n) => jsonMessage(n)),
   );
-  expect([texts(out), result.accounting.dropped]).toEqual([["2", "1"], 1]);
+  expect([texts(out), result.accounting.deadLettered]).toEqual([["2", "1"], 1]);
 });
 
 it.each([

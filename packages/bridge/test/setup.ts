@@ -1,4 +1,5 @@
 import type { EndpointConfig, RouteConfig } from "@mqb/core/plugin";
+import { TempDir } from "@mqb/testkit";
 import { type Bridge, createBridge, type HandlerContext, type Message, silentLogger } from "../src/index.ts";
 
 export const NEVER = new AbortController().signal;
@@ -7,7 +8,8 @@ export const context: HandlerContext = { signal: NEVER, attempt: 1, log: silentL
 
 /** Runs messages through a route with a handler and returns the output. */
 export async function through(handler: RouteConfig["handler"], messages: readonly Message[], options: object = {}) {
-  const bridge = createBridge({ log: silentLogger, drainIdleMs: 20 });
+  await using dir = await TempDir.create();
+  const bridge = createBridge({ log: silentLogger, drainIdleMs: 20, baseDir: dir.path });
   const [input, output] = [{ memory: { topic: "in" } }, { memory: { topic: "out" } }];
   await bridge.sendBatch(input, messages);
 

@@ -139,6 +139,8 @@ class ConfigurationChecker {
   private readonly options: CheckOptions;
   private readonly schemas: Schemas = createSchemas();
   private readonly references: References;
+  /** For the expansion, which resolves the marks of a named endpoint together with those of its route. */
+  private readonly markedReferences: References;
   private readonly lintContexts = new Map<string, LintContext>();
   private readonly publicValues = new Set<string>();
   private cachedKeys: ReadonlySet<string> | undefined;
@@ -150,6 +152,7 @@ class ConfigurationChecker {
     this.defaults = defaults;
     this.options = options;
     const endpoints: Record<string, unknown> = Object.create(null);
+    const marked = new Map<string, unknown>();
     for (const publisher of configuration.publishers) {
       const route = {
         name: publisher.name,
@@ -158,10 +161,12 @@ class ConfigurationChecker {
         config: { output: publisher.endpoint },
       };
       const { config } = this.coerce({ ...route, sides: { output: publisher.path } });
+      marked.set(publisher.name, (config as { readonly output: unknown }).output);
       endpoints[publisher.name] = (resolveMarks(config, this.registry) as { readonly output: unknown }).output;
     }
     this.endpoints = endpoints;
     this.references = { get: (name) => endpoints[name], names: () => Object.keys(endpoints) };
+    this.markedReferences = { ...this.references, get: (name) => marked.get(name) };
   }
 
   route(route: RawRoute): ConfiguredRoute {
@@ -170,12 +175,13 @@ class ConfigurationChecker {
   }
 
   private shortRoute(route: RawRoute, { config: written, omitted }: CoercedRoute): ConfiguredRoute {
-    const { configuration, registry, references, schemas } = this;
+    const { configuration, registry, markedReferences: references, schemas } = this;
     const { name } = route;
+    const { publishers } = configuration;
     const invalid = (problems: readonly Problem[]): ConfiguredRoute => ({
       name,
       config: written,
-      problems: this.toDocumentProblems(problems, route, written, omitted),
+      problems: this.toDocumentProblems(problems, { ...route, publishers }, written, omitted),
     });
 
     const unset = unsetVariables(route, configuration, registry, schemas);
@@ -188,7 +194,7 @@ class ConfigurationChecker {
 
     // Excerpts show the text of the short form, where one URI holds both public and secret options.
     this.classifyValues(route, this.valuesOf(written));
-    const checked = this.longRoute({ ...route, config, expansion }, { config, omitted });
+    const checked = this.longRoute({ ...route, config, expansion, publishers }, { config, omitted });
     return { ...checked, expansion, problems: [...unexpanded.problems, ...checked.problems] };
   }
 
@@ -216,7 +222,7 @@ class ConfigurationChecker {
   addConflicts(written: readonly RawRoute[], checked: readonly ConfiguredRoute[]): readonly ConfiguredRoute[] {
     const startable = checked.flatMap(({ name, plan }) => (plan ? [this.lintContexts.get(name)!] : []));
     const { services } = this.configuration.settings;
-    const found = startable.length === 0 ? [] : lintConfiguration(startable, services);
+    const found = startable.length === 0 ? [] : lintConfiguration(startable, this.registry, services);
     if (found.length === 0) return checked;
     return checked.map((current, index) => {
       const own = found.filter(({ route }) => route === current.name).map(({ problem }) => problem);
@@ -226,7 +232,7 @@ class ConfigurationChecker {
         ...current.problems,
         ...this.toDocumentProblems(
           own,
-          { ...written[index]!, expansion: current.expansion },
+          { ...written[index]!, expansion: current.expansion, publishers: this.configuration.publishers },
           current.config,
           new Map(),
           true,

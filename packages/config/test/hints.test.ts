@@ -63,6 +63,11 @@ describe("a reference to an undefined publisher", () => {
   });
 });
 
+it("reports a mistake in the named endpoint of a short route where it is written", () => {
+  const text = "publishers:\n  a: {file: {path: a.jsonl, formt: raw}}\nroutes: {r: {from: in.jsonl, to: {ref: a}}}";
+  expect(linesOf(text)).toEqual([expect.stringMatching(/c:2:29 publishers\.a\.file\.formt: .*"format"/)]);
+});
+
 describe("required_delivery", () => {
   it("names the required setting only if there is one", () => {
     expect(linesOf(route("required_delivery: at_least_once"))).toEqual([

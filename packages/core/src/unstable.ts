@@ -28,6 +28,7 @@ export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
 export { Problems } from "./config/problem.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
+export { letterFilePath, ROUTE_PREFIX, routeFolder, routePositionName } from "./config/route-folder.ts";
 export { isShortRoute } from "./config/short-form.ts";
 export { isWebhookSignature } from "./contract/webhook-signatures.ts";
 export { classify, isUnfinished } from "./errors/classify.ts";

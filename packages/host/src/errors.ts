@@ -85,11 +85,6 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `${p.source} has no enabled route "${p.route}"`,
     hint: (p) => p.hint,
   }),
-  NO_DEAD_LETTERS: errorRow<{ route: string }>({
-    kind: "config",
-    message: (p) => `route ${p.route} does not keep dead letters`,
-    hint: "add `dead_letter: { file: { path: dead.jsonl } }` to the route",
-  }),
   DEAD_LETTERS_UNREADABLE: errorRow<{ route: string; reason: string }>({
     kind: "config",
     message: (p) => `cannot read the dead letters of route ${p.route}: ${p.reason}`,

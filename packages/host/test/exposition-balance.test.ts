@@ -48,6 +48,7 @@ it("received equals settled plus in flight at every scrape, and message content 
   });
   const route = bridge.route("r", {
     exit_on_empty: true,
+    on_error: "drop",
     batch_size: BATCH,
     input: { source: {}, middlewares: [{ metrics: {} }, { filter: "n % 100 != 50" }] },
     output: { sink: {}, middlewares: [{ metrics: {} }, { retry: {} }] },

@@ -45,6 +45,7 @@ it("the metrics of a run match the golden file", async () => {
   });
   const quoted = bridge.route('"quoted"\\\n', {
     exit_on_empty: true,
+    on_error: "drop",
     input: { other_source: {} },
     output: { other_sink: {} },
   });

@@ -110,7 +110,9 @@ export function familiesOf({ version, routes, sides, retries, deadLetters, now }
     "mqb_route_drops_total",
     "counter",
     "Messages that failed permanently and were dropped, by error code",
-    routes.flatMap((one) => one.drops.map(({ code, count }) => ({ labels: { route: one.name, code }, value: count }))),
+    routes.flatMap((one) =>
+      one.drops.flatMap(({ code, count, saved }) => (saved ? [] : { labels: { route: one.name, code }, value: count })),
+    ),
   );
   family(
     "mqb_dead_letters_pending",

@@ -58,6 +58,7 @@ export const errors = defineErrors("MQB", {
   REJECTED: common("permanent", (target) => `the message was rejected by ${target}`),
   NOT_ATTEMPTED: common("connection", (target) => `not written to ${target}, because an earlier message failed`),
   LOOKUP_WRITE_REJECTED: common("permanent", (target) => `the write of a lookup was rejected by ${target}`),
+  MESSAGES_LOST: common("permanent", (target) => `${target} has lost messages that were not delivered`),
   ABORTED: common("retryable", (target) => `the operation on ${target} was aborted`),
   CLOSED: common("connection", (target) => `${target} is closed`),
   FINISHED: common("end", (target) => `${target} was read completely`),

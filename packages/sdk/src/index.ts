@@ -140,6 +140,7 @@ export { outgoingMetadata, savedMetadata } from "./metadata.ts";
 export { acceptMetadata, checkTrust, trustMetadataField } from "./trust.ts";
 
 // Templates: options whose value depends on the message.
+export { requireSubscriber } from "./sink/require-subscriber.ts";
 export { hasTokens, isTemplate } from "./sink/templated-publisher.ts";
 export { templateParts } from "./template/parts.ts";
 export { Template, type TemplateOptions } from "./template/template.ts";

@@ -67,7 +67,7 @@ export {
   stripCredentials,
   within,
 } from "@mqb/core/plugin";
-export { isWebhookSignature } from "@mqb/core/unstable";
+export { isWebhookSignature, routeFolder } from "@mqb/core/unstable";
 // Slabs and buffer recycling. Misuse corrupts payloads silently: see `@mqb/core/unstable`.
 // Error replies, for transports that have an error form of their own.
 export {
@@ -131,14 +131,16 @@ export { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
 export { withMetadata } from "./metadata.ts";
 export { METRICS, MetricsRegistry, type SideMetrics } from "./metrics.ts";
 export { Coverage } from "./position/coverage.ts";
-export { copyPositionName, routeFolder } from "./position/names.ts";
+export { copyPositionName } from "./position/names.ts";
 export { checkpointHolder } from "./position/start-log.ts";
 export { hasExited } from "./process-identity.ts";
 export { ReconnectingPublisher } from "./reconnecting-publisher.ts";
 export { shortenName } from "./shorten-name.ts";
 export { checkDestination, literalsOf, pathProblem, TemplatedPublisher } from "./sink/templated-publisher.ts";
 export { joinPosition, splitPosition } from "./source/checkpointer.ts";
+export { awaitsNewRows, isRandomUuid, SEQUENCE_PHASE } from "./source/cursor-order.ts";
 export { settleBuffered } from "./source/settle-buffered.ts";
+export { settleNacked } from "./stage/settle-nacked.ts";
 export { idleBackoff } from "./source/poll.ts";
 export { checkRecopy, EMPTY_TARGET_ON_RECOPY } from "./source/recopy.ts";
 export { stageConsumer } from "./stage/input.ts";

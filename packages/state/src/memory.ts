@@ -2,10 +2,8 @@ import type { Clock, Logger, StateEntry, StateStore, StateWrite, StoreDefinition
 import { stateErrors } from "./errors.ts";
 import { parseStateUrl } from "./state-url.ts";
 
-const MAX_KEYS = 1_000_000;
-
 /**
- * `memory:` or `memory://name?max_keys=1000` (default: 1,000,000 keys). Entries survive reconnects and last as long as
+ * `memory:` or `memory://name?max_keys=1000` (default: no limit). Entries survive reconnects and last as long as
  * the bridge. Handles with the same name share entries; the first one sets `max_keys`.
  */
 export const memoryStore: StoreDefinition = {
@@ -24,7 +22,7 @@ export const memoryStore: StoreDefinition = {
     const name = url.split("?", 1)[0];
     return local(
       `@mqb/state:memory-store:${name}`,
-      () => new MemoryEntries(maxKeys === undefined ? MAX_KEYS : Number(maxKeys), clock, log),
+      () => new MemoryEntries(maxKeys === undefined ? Infinity : Number(maxKeys), clock, log),
     ).open();
   },
 };

@@ -67,17 +67,18 @@ export const dlqShow = defineCommand<{ readonly peek?: true }>({
 });
 
 export const dlqReplay = defineCommand<
-  Filters & { readonly to?: string; readonly all?: true; readonly payloadFile?: string }
+  Filters & { readonly to?: string; readonly all?: true; readonly force?: true; readonly payloadFile?: string }
 >({
   name: "dlq replay",
   summary: "Send dead letters on from where they have failed",
   description:
-    "A dead letter passes the step, handler or target that rejected it, and everything after that. It is not replayed if the steps that it has already passed have changed, or if a remaining step can run only as messages are read. Once the target has accepted it, it is not listed or replayed again. Letters that fail again remain, and the exit code is then 1.",
+    "A dead letter passes the step, handler or target that rejected it, and everything after that. It is not replayed if the steps that it has already passed have changed, or if a remaining step can run only as messages are read. Once the target has accepted it, it is not listed or replayed again. A target that replaces records by key gets a letter only if its key is new. Letters that fail again or could overwrite a newer record remain, and the exit code is then 1.",
   arguments: [ROUTE, IDS],
   options: [
     ...CONFIG_OPTIONS,
     ...FILTERS,
     new Option("--all", "replay every letter"),
+    new Option("--force", "also replay the letters that could overwrite a newer record with the same key"),
     new Option("--payload-file <path>", "send the content of this file instead of the payload of the one letter"),
     new Option(
       "--to <path>",
@@ -91,15 +92,19 @@ export const dlqReplay = defineCommand<
     "mqb dlq replay orders 3f9c2a7e51b0d846 --payload-file corrected.json",
   ],
   async run({ args: [route = "", ...ids], options, host, output, runtime }) {
-    const { to, payloadFile } = options;
-    const input = { route, to, ...selectionOf(ids, options) };
+    const { to, force, payloadFile } = options;
+    const input = { route, to, force, ...selectionOf(ids, options) };
     const edit = payloadFile !== undefined && (await readPayload(resolve(runtime.cwd, payloadFile)));
     const result = await host.execute(operations.dlqReplay, { ...input, ...edit }, { signal: runtime.stop });
-    output.print(result, ({ replayed, filtered, failed, errors }) => [
+    output.print(result, ({ replayed, filtered, failed, held, errors }) => [
       `replayed ${plural(replayed, "dead letter")}` +
         (filtered > 0 ? `, of which a step discarded ${filtered}` : "") +
-        (failed > 0 ? `; ${failed} failed again` : ""),
+        (failed > held ? `; ${failed - held} failed again` : "") +
+        (held > 0 ? `; ${held} could overwrite a newer record` : ""),
       ...indent(errors.map(({ id, error }) => `${id}: ${oneLine(error)}`)),
+      ...(held > 0
+        ? ["compare each such letter with the stored record, and then discard it, or replay it with --force"]
+        : []),
     ]);
     if (result.missing.length > 0) throw hostErrors.NO_DEAD_LETTER({ route, ids: result.missing });
     return result.failed > 0 ? EXIT.failed : EXIT.ok;

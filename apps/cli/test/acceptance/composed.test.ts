@@ -63,11 +63,11 @@ describe("a switch", () => {
     ]);
   });
 
-  it("without a default reports the dropped messages and succeeds", async () => {
+  it("without a default rejects the other messages and fails", async () => {
     const { code, stdout, stderr } = await copied(`switch:?when=tier=='pro'&to=${file("a")}`);
-    expect([code, linesOf(folder.path, "a")]).toEqual([0, pro]);
-    expect(stdout).toContain("copied 10 of 30 rows");
-    expect(stderr).toMatch(/dropped/i);
+    expect([code, linesOf(folder.path, "a")]).toEqual([1, pro]);
+    expect(stdout + stderr).toContain("10 of 30 rows");
+    expect(stderr).toContain("give the switch a default");
   });
 });
 

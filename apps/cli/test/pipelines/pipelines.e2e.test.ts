@@ -29,6 +29,10 @@ it.each([
   expect((await runPipeline(seed)).problems).toEqual([]);
 });
 
+it("delivers the message of a lookup that completes after deduplication has closed", async () => {
+  expect((await runPipeline(434)).problems).toEqual([]);
+});
+
 type Send = (inner: Publisher, batch: MessageBatch, signal: AbortSignal) => ReturnType<Publisher["send"]>;
 
 /** Reports the first message of a batch as accepted, but sends only the others. */

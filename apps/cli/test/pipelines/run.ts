@@ -92,7 +92,7 @@ class World {
 
   /** Runs until the source is empty or the route is aborted. */
   async run(name: "main" | "reader", abortAfter: number | undefined): Promise<RouteResult> {
-    const route = this.bridge.route(name, this.routes[name]);
+    const route = this.bridge.route(name, this.routes[name], { letterFile: false });
     const started = route.start().catch(() => {});
     if (abortAfter !== undefined) {
       for (let tick = 0; tick < abortAfter; tick++) await new Promise(setImmediate);

@@ -19,6 +19,8 @@ interface Filter {
 
 type Selection = { readonly ids: string[] } | (Filter & { readonly until: string | undefined });
 
+type ReplayRequest = Selection & { readonly payload: string | undefined };
+
 interface View {
   readonly filter: Filter;
   /** The cursors of the pages from the second to the current one. */
@@ -45,15 +47,20 @@ export function DeadLetters({ name: route }: { name: string }) {
     ),
   );
   const action = useAction<Result<"dlqReplay"> | Result<"dlqDiscard">>();
+  const [lastReplay, setLastReplay] = useState<ReplayRequest>();
+  const replay = (request: ReplayRequest, force: boolean): void => {
+    setLastReplay(request);
+    action.run(() => call("dlqReplay", { route, ...request, force }).finally(list.refresh));
+  };
   const actions: Actions = {
     isBusy: Boolean(action.pending || list.pending),
-    replay: (selection, payload) =>
-      action.run(() => call("dlqReplay", { route, ...selection, payload }).finally(list.refresh)),
+    replay: (selection, payload) => replay({ ...selection, payload }, false),
     discard: (selection) =>
       action.run(() => call("dlqDiscard", { route, ...selection, all: !("ids" in selection) }).finally(list.refresh)),
   };
   const filterBy = (filter: Filter): void => setView({ filter, cursors: [] });
   const { search, reason, cause } = view.filter;
+  const held = action.data && "held" in action.data && !action.error ? action.data.held : 0;
   const needsPeek = list.error instanceof ApiError && list.error.code === "MQB_HOST_DEAD_LETTERS_NEED_PEEK";
   return (
     <>
@@ -96,6 +103,19 @@ export function DeadLetters({ name: route }: { name: string }) {
         </div>
       )}
       {action.data && <ActionResult result={action.data} />}
+      {held > 0 && lastReplay && !actions.isBusy && (
+        <div className="notice warning stack">
+          <strong role="alert">
+            {plural(held, "message")} could overwrite a newer record with the same key. Replay anyway?
+          </strong>
+          <div className="toolbar">
+            <button type="button" onClick={() => setLastReplay(undefined)}>
+              Keep pending
+            </button>
+            <ActionButton onClick={() => replay(lastReplay, true)}>Yes, overwrite</ActionButton>
+          </div>
+        </div>
+      )}
       {list.data?.listing.total === 0 &&
         (Object.values(list.data.view.filter).some(Boolean) ? (
           <Empty title="No dead letters match" />
@@ -120,13 +140,14 @@ export function DeadLetters({ name: route }: { name: string }) {
 }
 
 function ActionResult({ result }: { result: Result<"dlqReplay"> | Result<"dlqDiscard"> }) {
-  const { failed = 0, errors = [] } = "replayed" in result ? result : {};
+  const { failed = 0, held = 0, errors = [] } = "replayed" in result ? result : {};
   return (
     <p role="status" className={`notice ${failed + result.missing.length > 0 ? "warning" : "good"}`}>
       {"replayed" in result
         ? `Replayed ${plural(result.replayed, "message")}.`
         : `Discarded ${plural(result.discarded, "message")}.`}
-      {failed > 0 && ` ${formatCount(failed)} failed again.`}
+      {failed > held && ` ${formatCount(failed - held)} failed again.`}
+      {held > 0 && ` ${formatCount(held)} stayed pending.`}
       {result.missing.length > 0 && ` ${formatCount(result.missing.length)} had already been replayed or discarded.`}
       {errors[0] && <span className="hint">{visible(errors[0].error)}</span>}
     </p>

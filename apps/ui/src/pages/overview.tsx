@@ -46,9 +46,9 @@ export function Overview({ route, history }: { route: Route; history: readonly S
               </div>
             ))}
           </dl>
-          {drops.map(({ code, count, cause }) => (
-            <p key={code + cause} className="notice warning">
-              {plural(count, "message")} dropped: {cause}
+          {drops.map(({ code, count, cause, saved }) => (
+            <p key={`${code} ${saved}`} className="notice warning">
+              {plural(count, "message")} {saved ? "saved in the dead letters" : "dropped"}: {cause}
             </p>
           ))}
         </section>

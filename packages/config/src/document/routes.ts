@@ -1,6 +1,7 @@
 import { formatPath, nearest, type Problem, suggest } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
 import type { Expansion } from "../expand/expand.ts";
+import type { NamedEndpoint } from "./publishers.ts";
 import { APP_KEYS } from "./settings.ts";
 import { nearestNode, type Path, type SourceNode } from "./source-map.ts";
 
@@ -16,6 +17,8 @@ export interface RawRoute {
   readonly sides?: Readonly<Partial<Record<"input" | "output", Path>>>;
   /** Set if `config` is the long form of a route that was written in the short form. */
   readonly expansion?: Expansion | undefined;
+  /** Set for a short route, whose expansion contains the named endpoints that it refers to. */
+  readonly publishers?: readonly NamedEndpoint[];
 }
 
 const BARE_ROUTE = "route";
@@ -25,11 +28,20 @@ export const SHORT_KEYS = ["from", "steps", "to"];
 
 /** Converts a route-relative path to a document path. */
 export function documentPath(route: RawRoute, path: Path): Path {
-  if (route.expansion) return [...route.path, ...route.expansion.writtenPath(path)];
+  if (route.expansion) return throughReferences(route, route.expansion.writtenPath(path));
 
   const [side, ...rest] = path;
   const moved = side === "input" || side === "output" ? route.sides?.[side] : undefined;
-  return moved ? [...moved, ...rest] : [...route.path, ...path];
+  return moved ? [...moved, ...rest] : throughReferences(route, path);
+}
+
+/** A path such as `to.ref.audit.file.path` continues at the endpoint that the `ref` names. */
+function throughReferences({ path, publishers = [] }: RawRoute, written: Path): Path {
+  for (let at = written.length - 2; at >= 0; at--) {
+    const named = written[at] === "ref" && publishers.find(({ name }) => name === written[at + 1]);
+    if (named) return [...named.path, ...written.slice(at + 2)];
+  }
+  return [...path, ...written];
 }
 
 export function readRoutes(

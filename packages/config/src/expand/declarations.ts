@@ -4,8 +4,7 @@
  * @module
  */
 
-import type { ResolvedEndpoint } from "@mqb/core";
-import { type CheckContext, type InputCapabilities, isMap, isMqbError, type MessageEffects } from "@mqb/core/plugin";
+import { type CheckContext, type InputCapabilities, isMqbError, type MessageEffects } from "@mqb/core/plugin";
 import { Problems, resolveEndpoint } from "@mqb/core/unstable";
 import { longForm } from "./long-form.ts";
 import type { Endpoint, Scope, Step } from "./tree.ts";
@@ -20,21 +19,6 @@ export function capabilitiesOf(source: Endpoint, draining: boolean, scope: Scope
 export function onlyReplies(target: Endpoint, scope: Scope): boolean | undefined {
   const known = { ...scope, allowFaultInjection: true, requiredDelivery: undefined };
   return resolveEndpoint(longForm({ ...target, steps: [] }), "output", known, new Problems())?.output?.replyOnly;
-}
-
-/** Whether a target, or one of its branches, could apply the change events of `input`, but inserts them by default. */
-export function insertsChanges(target: Endpoint, input: InputCapabilities, scope: Scope): boolean {
-  const inserts = ({ definition, config, output, children, middlewares }: ResolvedEndpoint): boolean => {
-    const isDefault = isMap(config) && config["apply_changes"] == null;
-    if (isDefault && !output?.appliesChanges && definition.commands?.copy?.canApplyChanges?.(config)) return true;
-
-    const ofSteps = middlewares.flatMap((step) => step.children);
-    return children.some((child) => !ofSteps.includes(child) && inserts(child));
-  };
-
-  const known = { ...scope, routeInput: input, allowFaultInjection: true, requiredDelivery: undefined };
-  const resolved = resolveEndpoint(longForm(target), "output", known, new Problems());
-  return resolved !== undefined && inserts(resolved);
 }
 
 /** The effects of a step that has its defaults, or of a structural endpoint; also `undefined` if it declares none. */

@@ -3,12 +3,11 @@
  * @module
  */
 
-import type { Problem } from "@mqb/core";
 import type { InputCapabilities } from "@mqb/core/plugin";
 import type { CopyRequest, CopySource, CopyTarget } from "@mqb/sdk/commands";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
-import { insertsChanges, takesWholePayload } from "./declarations.ts";
+import { takesWholePayload } from "./declarations.ts";
 import type { Flags } from "./flags.ts";
 import { stateNames } from "./position.ts";
 import { stepTraitsOf, traitsOf, viewOf } from "./traits.ts";
@@ -203,20 +202,6 @@ function withAppliedChanges(target: Endpoint): Endpoint {
   const options = optionsOf(target);
   const applies = options["apply_changes"] == null && target.definition?.commands?.copy?.canApplyChanges?.(options);
   return { ...target, children, config: applies ? { ...options, apply_changes: true } : target.config };
-}
-
-/** Warns of a target that {@link withInputDefaults} cannot reach: the endpoint of a `ref` is in the long form. */
-export function referenceWarnings(
-  { target }: RouteTree,
-  input: InputCapabilities | undefined,
-  scope: Scope,
-): Problem[] {
-  if (!input?.changes || input.insertsOnly || !insertsChanges(target, input, scope)) return [];
-
-  const message =
-    "a named endpoint has the defaults of the long form, so it inserts change events instead of applying them";
-  const hint = "set apply_changes: true on it for a mirror, or false for a log of the changes";
-  return [{ level: "warning", code: "MQB_CONFIG_CHANGES", path: target.path, message, hint }];
 }
 
 /**

@@ -7,7 +7,6 @@ import { resolveMarks } from "../fields/marks.ts";
 import { capabilitiesOf } from "./declarations.ts";
 import {
   mayHaveChanges,
-  referenceWarnings,
   sourceDefaults,
   stepDefaults,
   targetDefaults,
@@ -46,6 +45,7 @@ export interface ExpandOptions {
   readonly environment?: Environment | undefined;
   /** The folder that relative paths start from. */
   readonly baseDir?: string | undefined;
+  /** The named endpoints. Each `ref` is replaced by the one that it names. */
   readonly references?: References | undefined;
 }
 
@@ -112,7 +112,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   const notices: string[] = [];
 
   // Parse. `--filter` and `--fields` are other spellings of a step.
-  let tree = parseRoute(route, scope.registry, { environment, routeDefaults });
+  let tree = parseRoute(route, scope.registry, { environment, routeDefaults, references: scope.references });
   const flags = copy ? flagsOfCopy(copy) : flagsOfRoute(tree, options, scope);
   if (copy) tree = withFields(withFilter(tree, copy, options["on_error"], scope), copy, scope);
   if (!routeDefaults) {
@@ -173,10 +173,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   return {
     config: resolveMarks(marked, scope.registry),
     linted: marked,
-    problems: [
-      ...restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
-      ...(copy ? [] : referenceWarnings(tree, input, scope)),
-    ],
+    problems: restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
     notices: described?.notice === undefined ? notices : [described.notice, ...notices],
     source: described,
     resume,
@@ -194,7 +191,7 @@ function cannotRepeat({ advances, redelivery, listener }: InputCapabilities): bo
 }
 
 /**
- * The long form drops a message after `max_attempts` if its source cannot redeliver it. The short form does not give up while it
+ * The long form gives up on a message after `max_attempts` if its source cannot redeliver it. The short form does not give up while it
  * follows its source, unless the message can become a dead letter.
  */
 function attemptsWithoutRedelivery(tree: RouteTree, input: InputCapabilities, draining: boolean): number | undefined {

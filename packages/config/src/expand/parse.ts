@@ -1,5 +1,5 @@
 import { type Path, type Registry, withAliasDefaults } from "@mqb/core";
-import { type EndpointUri, isMap, isMqbError, type Side } from "@mqb/core/plugin";
+import { type EndpointUri, isMap, isMqbError, type References, type Side } from "@mqb/core/plugin";
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
@@ -16,6 +16,7 @@ type Written = Readonly<Record<string, unknown>>;
 
 const MAX_DEPTH = 32;
 const DISCARD = "null";
+const REFERENCE = "ref";
 const ENDPOINT_FORMS = "write a URI, { uri: URI, OPTION: VALUE }, or one endpoint type, as in { switch: … }";
 
 export interface ParseOptions {
@@ -23,6 +24,7 @@ export interface ParseOptions {
   readonly environment?: Environment | undefined;
   /** Reads URIs as mq-bridge does: the last `|` runs first, and a nested object is in the long form. */
   readonly routeDefaults?: boolean | undefined;
+  readonly references?: References | undefined;
 }
 
 interface Position {
@@ -31,6 +33,8 @@ interface Position {
   readonly depth: number;
   /** A path holds envelopes, whatever its extension: a dead letter without its metadata would lose the failure reason. */
   readonly keepsEnvelopes: boolean;
+  /** Set inside a named endpoint, which has the syntax of the long form: the names that led here. */
+  readonly names?: readonly string[];
 }
 
 /**
@@ -57,7 +61,8 @@ export function parseRoute(written: Written, registry: Registry, options: ParseO
     const parsed = parser.endpoint(value, { side, path: [key], depth: 0, keepsEnvelopes: key === "dead_letter" });
 
     const text = typeof value === "string" ? parseUri(value, side, options.environment).text : exactJson(value);
-    located([key], () => rejectLiteralMistakes(longForm(parsed), text, side, registry));
+    const named = parser.namedTexts.splice(0).join();
+    located([key], () => rejectLiteralMistakes(longForm(parsed), text + named, side, registry));
     return parsed;
   };
 
@@ -90,6 +95,8 @@ export function endpointFromUri(
 }
 
 class Parser {
+  /** The named endpoints that were read, as they are written. */
+  readonly namedTexts: string[] = [];
   private readonly registry: Registry;
   private readonly options: ParseOptions;
   private readonly uris: UriReader;
@@ -103,6 +110,7 @@ class Parser {
   endpoint(written: unknown, position: Position): Endpoint {
     const { side, path, depth } = position;
     if (depth > MAX_DEPTH) throw new LocatedError(path, configErrors.URI_DEPTH({ max: MAX_DEPTH }));
+    if (position.names) return this.fromLongForm(written, position);
     if (typeof written === "string") return this.fromUri(written, {}, position);
 
     if (Array.isArray(written)) {
@@ -122,7 +130,9 @@ class Parser {
 
     const endpoint = this.fromMap(rest, position);
     const steps = this.inOrder(this.steps(list, { ...position, path: [...path, stepsKey] }));
-    return { ...endpoint, steps: [...endpoint.steps, ...steps] };
+    return Object.hasOwn(rest, REFERENCE)
+      ? wrappedBy(steps, endpoint)
+      : { ...endpoint, steps: [...endpoint.steps, ...steps] };
   }
 
   steps(list: unknown, position: Position): Step[] {
@@ -140,6 +150,36 @@ class Parser {
         throw invalid([...path, second[0]], `a step has one name, but found "${first[0]}" and "${second[0]}"`, hint);
       }
       return this.step(first[0], first[1] ?? {}, [...path, first[0]], position);
+    });
+  }
+
+  /** Reads a named endpoint, or one that is nested in it. */
+  private fromLongForm(written: unknown, position: Position): Endpoint {
+    const { side, path } = position;
+    const { middlewares, ...rest } = isMap(written) ? written : {};
+    const [type = side === "output" ? DISCARD : undefined, other] = Object.keys(rest);
+    if (!isMap(written) || type === undefined || type === "uri" || other !== undefined)
+      throw invalid(path, "a named endpoint is a map with one endpoint type", "write it as in { file: { path: a } }");
+
+    const endpoint = this.fromObject(type, rest[type] ?? {}, [...path, type], position);
+    const list = isMap(middlewares) && Object.keys(middlewares).length === 0 ? [] : middlewares;
+    return wrappedBy(this.steps(list, { ...position, path: [...path, "middlewares"] }).toReversed(), endpoint);
+  }
+
+  /** Returns the endpoint that a `ref` names. Returns `undefined` for an unknown name or a cycle, which validation reports. */
+  private fromReference(name: unknown, configPath: Path, position: Position): Endpoint | undefined {
+    const { names = [], depth } = position;
+    if (typeof name !== "string" || names.includes(name)) return undefined;
+
+    const named = this.options.references?.get(name);
+    if (!isMap(named)) return undefined;
+
+    this.namedTexts.push(exactJson(named));
+    return this.endpoint(named, {
+      ...position,
+      path: [...configPath, name],
+      depth: depth + 1,
+      names: [...names, name],
     });
   }
 
@@ -189,6 +229,9 @@ class Parser {
     const { side, path } = position;
     const found = this.registry.endpoint(key);
     const name = found?.name ?? key;
+    const named = name === REFERENCE ? this.fromReference(written, configPath, position) : undefined;
+    if (named) return named;
+
     let config = found ? withAliasDefaults(found, key, written, side) : written;
     let uri: EndpointUri = withOptions({ scheme: name, body: "", params: [] }, isMap(written) ? written : {});
 
@@ -244,6 +287,12 @@ class Parser {
   private inOrder(steps: Step[]): Step[] {
     return this.options.routeDefaults ? steps.toReversed() : steps;
   }
+}
+
+/** Adds steps around an endpoint and its own steps, so they run after those of a source, and before those of a target. */
+function wrappedBy(steps: readonly Step[], endpoint: Endpoint): Endpoint {
+  const own = endpoint.steps;
+  return { ...endpoint, steps: endpoint.side === "input" ? [...own, ...steps] : [...steps, ...own] };
 }
 
 function tryParseUri(text: string, side: Side): EndpointUri | undefined {

@@ -78,6 +78,8 @@ export function compressedName({ endpoints }: LintContext): Problem[] {
     if (codecField === undefined || !isMap(written) || middlewares.some(({ name }) => name === "compression"))
       return [];
     if ((written[codecField] ?? null) !== null) return [];
+    // Each file of such a source takes its codec from its own name.
+    if (written["infer_format"] === true) return [];
     return annotatedFields(component, "file").flatMap((name) => {
       const path = settingOf(component, name);
       const [codec, suffix] =

@@ -1,4 +1,4 @@
-import type { Problem, RoutePlan } from "@mqb/core";
+import type { Problem, Registry, RoutePlan } from "@mqb/core";
 import { createSchemas, type Schemas } from "../fields/schemas.ts";
 import { createLintContext, type LintContext } from "./context.ts";
 import { compressedName, sameFile } from "./files.ts";
@@ -9,6 +9,7 @@ import { middlewareOrder, shortTimeout, unstableIds, wrapsComposite } from "./mi
 import { plaintextSecret, urlPassword } from "./secrets.ts";
 import { ineffectiveSetting, misspelledToken, nullWithOptions, otherSide, placeholder, template } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
+import { collidingTables } from "./store-names.ts";
 import { deadLetters, loop, splitWrites, unsupportedReply } from "./targets.ts";
 import { tls } from "./tls.ts";
 
@@ -66,8 +67,15 @@ export function runRouteLints(lintContext: LintContext, origins: ValueOrigins = 
 }
 
 /** Finds conflicts between routes, and between routes and the host's listen addresses. */
-export function lintConfiguration(lintContexts: readonly LintContext[], services: Services = {}): RouteProblem[] {
-  return CONFIGURATION_LINTS.flatMap((lint) => lint(lintContexts, services));
+export function lintConfiguration(
+  lintContexts: readonly LintContext[],
+  registry: Registry,
+  services: Services = {},
+): RouteProblem[] {
+  return [
+    ...CONFIGURATION_LINTS.flatMap((lint) => lint(lintContexts, services)),
+    ...collidingTables(lintContexts, registry),
+  ];
 }
 
 /** The long form only warns about an option that it ignores, as mq-bridge accepts it. A short route or a copy rejects it. */

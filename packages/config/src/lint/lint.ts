@@ -9,7 +9,10 @@ export const lintCodes = {
   MQB_LINT_COMPRESSED_NAME: "a file has a compression extension, but no compression is configured (a warning)",
   MQB_LINT_LOOP: "a route reads from its own target (a warning)",
   MQB_LINT_MODES: "two routes use one topic in incompatible modes",
-  MQB_LINT_SHARED_SOURCE: "a route removes messages that another route reads (a warning)",
+  MQB_LINT_SHARED_SOURCE:
+    "a route removes messages that another route reads (a warning), or two routes read the default replication slot",
+  MQB_LINT_STORE_NAME:
+    "the steps of two routes would share a table, because the routes' names differ only in punctuation or case",
   MQB_LINT_PORT: "two endpoints listen on one address",
   MQB_LINT_ORDER: "a step is ineffective at its position in the list (a warning or a note)",
   MQB_LINT_TIMEOUT: "a timeout is shorter than the delays of an inner step (a warning)",

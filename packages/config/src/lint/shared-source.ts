@@ -100,10 +100,14 @@ function sharedPositions({ route, component, source }: Reader, other: Reader): R
       (item) => settingOf(item, field) ?? source.defaults?.[field],
     );
     if (typeof value !== "string" || value !== others) return [];
+
+    // A written name may be meant to divide the messages. A snapshot does not use the default one.
+    const isDefault = [component, other.component].some((item) => settingOf(item, field) == null);
+    if (isDefault && [component, other.component].some(({ endpoint }) => !endpoint.input?.advances)) return [];
+
     const message = `routes "${other.route}" and "${route}" read ${source.label} of "${component.name}" with one ${field}: they share one position, so each misses the messages that the other reads`;
     const hint = `give each a ${field} of its own`;
-    return [
-      { route, problem: problem("warning", "MQB_LINT_SHARED_SOURCE", [...component.path, field], message, hint) },
-    ];
+    const level = isDefault ? "error" : "warning";
+    return [{ route, problem: problem(level, "MQB_LINT_SHARED_SOURCE", [...component.path, field], message, hint) }];
   });
 }

@@ -86,7 +86,7 @@ export function routeProperties(): Properties {
     ),
     on_error: orVariable({
       description:
-        "For a message that fails permanently and is not dead-lettered: `drop` logs and discards it, `fail` leaves it at the source and stops the route. Default: `fail` in a route with `from`, for an outbox, or if the output applies change events, otherwise `drop`.",
+        "For a message that fails permanently and is not dead-lettered: `drop` logs and discards it, `fail` leaves it at the source and stops the route. Default: `fail` in a route with `from`, for an outbox, or if the output applies change events. Otherwise the route saves the message as a dead letter in its folder, and continues.",
       enum: ["drop", "fail", null],
     }),
     required_delivery: orVariable({

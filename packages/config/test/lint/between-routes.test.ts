@@ -84,7 +84,7 @@ describe("routes that read one source", () => {
     expect(routes(reader("g"), reader("h"))).toEqual([]);
   });
 
-  it("cause a warning if they share a replication slot, regardless of tables and publications", () => {
+  it("cause a warning if they share a replication slot, and an error if it is the default one", () => {
     const reader = (table: string, more: string) => `{sqlx: {url: "postgres://u@localhost/d", table: ${table}${more}}}`;
     const slot = (table: string, name: string) => reader(table, `, publication: ${table}_pub, slot_name: ${name}`);
     const shared = /^warning MQB_LINT_SHARED_SOURCE .* r1\.input\.sqlx\.slot_name: .*with one slot_name/;
@@ -92,8 +92,39 @@ describe("routes that read one source", () => {
     expect(routes(slot("a", "s"), slot("a", "r"))).toEqual([]);
     // Both use the default slot.
     const unnamed = (table: string) => reader(table, ", publication: p");
-    expect(routes(unnamed("a"), unnamed("b"))).toEqual([expect.stringMatching(shared)]);
+    const rejected = [expect.stringMatching(/^error MQB_LINT_SHARED_SOURCE .*with one slot_name/)];
+    expect(routes(unnamed("a"), unnamed("b"))).toEqual(rejected);
+    const changes = (options: string) => `{postgres_cdc: {url: "postgres://u@localhost/d", ${options}}}`;
+    expect(routes(changes("publication: a"), changes("publication: b"))).toEqual(rejected);
+    expect(routes(changes("publication: a"), changes("publication: b, consume: snapshot"))).toEqual([]);
     expect(routes(unnamed("a"), slot("b", "s"))).toEqual([]);
     expect(routes(reader("a", ""), reader("a", ""), unnamed("a"))).toEqual([]);
+  });
+});
+
+describe("two routes with a stateful step", () => {
+  const deduplication = (store: string) =>
+    `{deduplication: {store: "${store}", key: "\${payload:id}", ttl_seconds: 9}}`;
+  const aggregate = (options: string) =>
+    `{aggregate: {${options}, key: "\${payload:id}", into: a, fields: {n: count}}}`;
+
+  it.each([
+    ["orders_eu", deduplication("postgres://u@localhost/d"), true],
+    ["Orders.EU", deduplication("sqlite://keys.db"), true],
+    ["orders_eu", deduplication("mongodb://localhost/d"), true],
+    ["orders_eu", aggregate('store: "mysql://u@localhost/d"'), true],
+    ["orders_eu", aggregate('store: "file:totals.json"'), true],
+    ["orders_us", deduplication("postgres://u@localhost/d"), false],
+    ["orders_eu", deduplication("postgres://u@localhost/d/shared_keys"), false],
+    ["orders_eu", deduplication("mongodb://localhost/d/shared_keys"), false],
+    ["orders_eu", deduplication("redis://localhost"), false],
+    ["orders_eu", deduplication("memory://"), false],
+    ["orders_eu", aggregate('store: "file:totals.json", table: shared'), false],
+  ])("orders-eu and %s with %s collide: %s", (name, step, collides) => {
+    const route = (topic: string) => `{input: {memory: {topic: ${topic}}, middlewares: [${step}]}}`;
+    const errors = linesOf(`orders-eu: ${route("a")}\n${name}: ${route("b")}`).filter((line) =>
+      line.startsWith("error"),
+    );
+    expect(errors).toEqual(collides ? [expect.stringMatching(`MQB_LINT_STORE_NAME .*"orders-eu" and "${name}"`)] : []);
   });
 });

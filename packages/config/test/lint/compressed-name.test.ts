@@ -25,6 +25,7 @@ it.each([
   "input: {file: {path: rows.gz, compression: gzip}}",
   "input: {file: {path: rows.gz, compression: none}}",
   "input: {file: {path: gz}}",
+  "from: 'logs/*.gz', to: out.jsonl",
   "input: {file: {path: rows.gz.jsonl}}",
   "input: {static: x}, output: {file: {path: out.gz}, middlewares: [{compression: {algorithm: gzip}}]}",
 ])("does not warn about %s", (sides) => {

@@ -23,7 +23,9 @@ describe("a setting without effect", () => {
   });
 
   it("is not reported if it is the default or null", () => {
-    expect(routeLines("input: {file: {path: a, fsync: off, name_by: auto, idempotency: null}}")).toEqual([]);
+    expect(routeLines("input: {file: {path: a, single_line_json: false, name_by: auto, idempotency: null}}")).toEqual(
+      [],
+    );
   });
 
   it("is noted once for a list or map", () => {

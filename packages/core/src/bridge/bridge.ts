@@ -7,7 +7,7 @@ import { AbortScope } from "../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
 import { type Clock, systemClock } from "../contract/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
-import type { Side } from "../contract/context.ts";
+import type { Side, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import { assertOutcomes, toDispositions } from "../contract/disposition.ts";
 import type { Consumer, Publisher } from "../contract/endpoint.ts";
@@ -126,8 +126,18 @@ export interface Bridge {
    * Like `openPublisher`, for the output of a plan or a part of it.
    * @param replaysAt For the source's own messages: the path at which they enter, which is `output` or that of a `dlq`. The
    * output then gets the source's columns, as it does in the route.
+   * @param replay `adapt` replaces the definition or options with which `output` and each of its branches open. Pass the
+   * `describeInput` of a running route's `reentry`, because its source may not allow a second reader.
    */
-  openPlanned(plan: RoutePlan, output: ResolvedEndpoint, replaysAt?: string): Promise<Publisher>;
+  openPlanned(
+    plan: RoutePlan,
+    output: ResolvedEndpoint,
+    replaysAt?: string,
+    replay?: {
+      readonly adapt?: (endpoint: ResolvedEndpoint) => ResolvedEndpoint;
+      readonly describeInput?: TableContext["describeInput"] | undefined;
+    },
+  ): Promise<Publisher>;
   /**
    * Opens the steps of a plan that a dead letter has not passed, in front of `sink`. Closing the result leaves `sink` open.
    * @param steps The `middlewares` in the order in which a message passes them, and whether the plan's handler follows.
@@ -147,7 +157,7 @@ export interface Bridge {
   local<T>(key: string, create: () => T): T;
   /** Starts all idle routes concurrently. Returns one result per route and never rejects. */
   start(): Promise<readonly StartResult[]>;
-  /** Stops all routes concurrently. */
+  /** Stops all routes concurrently. Messages that are left in a memory topic then become dead letters of the route that read it. */
   stop(options?: StopOptions): Promise<readonly RouteResult[]>;
   status(): readonly RouteStatus[];
 }
@@ -184,6 +194,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     clock,
     baseDir: options.baseDir ?? process.cwd(),
     shared: new SharedResources(clock),
+    atStop: new Set(),
     reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,
     graceMs: options.graceMs,
@@ -223,7 +234,9 @@ export function createBridge(options: BridgeOptions): Bridge {
       const module = plan.handler?.module;
       if (module && !scope.loadHandler) throw coreErrors.CANNOT_LOAD_HANDLER({ file: module.file });
       for (const notice of notices) own.log.info(notice);
-      const route = createRoute(plan, run, { ...own, syntax: run.syntax ?? { form: "library", writtenPath } });
+      const hasLetterFile = plan.delivery.hasLetterFile && run.letterFile !== false && !scope.readOnly;
+      const planned = { ...plan, delivery: { ...plan.delivery, hasLetterFile } };
+      const route = createRoute(planned, run, { ...own, syntax: run.syntax ?? { form: "library", writtenPath } });
       routes.set(name, route);
       return route;
     },
@@ -250,12 +263,12 @@ export function createBridge(options: BridgeOptions): Bridge {
       });
       return { ...publisher, replies };
     },
-    openPlanned: (plan, output, replaysAt) =>
+    openPlanned: (plan, output, replaysAt, { adapt, describeInput: ofRoute } = {}) =>
       openDirectPublisher(scopeOf(plan.name), (direct) => {
-        const own: OpenScope = { ...direct, route: plan.name, progressAt: (path) => progressAt(plan, path) };
+        const own: OpenScope = { ...direct, route: plan.name, adapt, progressAt: (path) => progressAt(plan, path) };
         if (replaysAt === undefined) return openPublisher(output, own);
 
-        const describeInput = describeWithoutSource(plan, outputStepsBefore(plan, replaysAt), own);
+        const describeInput = ofRoute ?? describeWithoutSource(plan, outputStepsBefore(plan, replaysAt), own);
         return openPublisher(output, { ...own, tables: { ...own.tables, describeInput } });
       }),
     async openSteps(plan, { middlewares, callsHandler, target }, sink) {
@@ -303,7 +316,11 @@ export function createBridge(options: BridgeOptions): Bridge {
     openStore: (url, storeOptions) => openStore(url, scope, storeOptions),
     local: scope.local,
     start: () => Promise.all([...routes.values()].filter((route) => route.state === "idle").map(startOne)),
-    stop: (stop) => Promise.all([...routes.values()].map((route) => route.stop(stop))),
+    async stop(stop) {
+      const results = await Promise.all([...routes.values()].map((route) => route.stop(stop)));
+      for (const finish of scope.atStop) await finish();
+      return results;
+    },
     status: () => [...routes.values()].map((route) => route.status()),
   };
 }

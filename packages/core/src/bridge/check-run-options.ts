@@ -7,6 +7,7 @@ const OPTIONS: Readonly<Record<keyof RouteRunOptions, true>> = {
   failIfStuck: true,
   requireFields: true,
   requireColumns: true,
+  letterFile: true,
   interactive: true,
   runOnce: true,
   inputSession: true,

@@ -27,6 +27,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     pacer,
     isOpening,
     deadLetters,
+    adapt: _adapt,
     hasKeyOrder: _hasKeyOrder,
     reentries: _reentries,
     guarded: _guarded,
@@ -44,14 +45,15 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     path,
     stepName: isEndpoint(component) ? undefined : bridge.syntax && nameStep(component.path, bridge.syntax),
     side,
+    isCopy: bridge.syntax?.form === "copy",
     drain: scope.drain && { ...scope.drain, idleMs: bridge.drainIdleMs, waitsUntil },
     stopsAtFailure: scope.failsToRoute && scope.accounting.stopsAtInvalid(),
-    hasDeadLetter: deadLetters !== undefined,
+    hasDeadLetter: deadLetters !== undefined && scope.accounting.policy.hasDeadLetter,
     deadLetters: deadLetters && { write: (step, failures, signal) => deadLetters.write(step, failures, signal, path) },
-    reportDropped(id, error) {
-      // The message is already counted as nacked, so it has to be counted as received once more.
-      scope.accounting.receive(1);
-      scope.accounting.drop(1, id, error);
+    reportDropped(id, error, count = 1) {
+      // The messages are not in flight: they were either nacked or never received.
+      scope.accounting.receive(count);
+      scope.accounting.drop(count, id, error);
     },
     tables: { ...scope.tables, describeInput: scope.tables.describeInput ?? describeNothing },
     slowStep: (concurrency) =>
@@ -65,6 +67,7 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     assertWritable: writeCheck(bridge, isOpening),
     redact: bridge.redact,
 
+    atBridgeStop: bridge.atStop,
     local: bridge.local,
     share: (key, create, dispose) => bridge.shared.acquire(key, create, dispose),
     openStore: (url, options) => openStore(url, bridge, options, isOpening),
@@ -151,6 +154,7 @@ export function withoutLinks(scope: OpenScope): OpenScope {
     acks: { standby: scope.acks.standby },
     tables: { ...scope.tables, peekInput: undefined },
     keepsOrder: false,
+    adapt: undefined,
     pacer: undefined,
     requests: undefined,
     retries: undefined,

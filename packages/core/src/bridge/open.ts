@@ -48,7 +48,7 @@ import type { BridgeScope, OpenScope } from "./scope.ts";
  * 3. Requests: sends error replies. It is below the middlewares, because they can change a reply address.
  * 4. Idle timeout: ends the drain of an unbounded source. It is below the middlewares, because a source whose messages
  *    they filter or buffer is not idle.
- * 5. Last resort: if the route's source cannot redeliver, its unsettled messages become dead letters when it closes.
+ * 5. Last resort: if the route's source keeps nothing, its unsettled messages become dead letters when it closes.
  * 6. Injection: adds the messages of `Route.inject`, which the layers above treat like received ones.
  * 7. Provenance: marks the sender's metadata, before a middleware can set the same keys from the configuration.
  * 8. Counting: counts the received messages, before a middleware can remove or split them.
@@ -68,6 +68,9 @@ export async function openConsumer(
   const context = contextFor(resolved, "input", scope);
   let transport = await openUnlessAborted(scope, () => definition.input!.open(config, context));
 
+  // The middlewares must know whether the route stops at an invalid message.
+  if (transport.limitsDeliveries) scope.accounting.limitDeliveries();
+
   // A log of dead letters still gets its acks. They change nothing, and let its source free each batch.
   if (scope.bridge.readOnly && !scope.storesDeadLetters) transport = withoutCommits(transport);
 
@@ -78,8 +81,9 @@ export async function openConsumer(
   if (context.drain && needsIdleTimeout(resolved)) {
     source = untilIdle(source, resolved.label, scope, context.drain.waitsUntil);
   }
-  const keepsUnsettled = scope.accounting.policy.afterNack === "lost" && resolved.path.length === 1;
-  if (keepsUnsettled && scope.deadLetters) source = withUnsettledLetters(source, scope.deadLetters, scope);
+  const keepsUnsettled = scope.accounting.policy.losesAtStop && resolved.path.length === 1;
+  if (keepsUnsettled && scope.deadLetters)
+    source = withUnsettledLetters(source, scope.deadLetters, scope, context.session);
   if (injector) source = injector.wrap(source);
 
   scope.guarded?.collect(resolved);
@@ -183,7 +187,7 @@ function transportCapabilities({ middlewares, input }: ResolvedEndpoint): InputC
  * Rejects if `outer.signal` aborts.
  */
 export async function openPublisher(resolved: ResolvedEndpoint, outer: OpenScope): Promise<Publisher> {
-  const { definition, config, middlewares } = resolved;
+  const { definition, config, middlewares } = outer.adapt?.(resolved) ?? resolved;
   const capabilities = resolved.output!;
   if (outer.bridge.readOnly) checkReadOnly(resolved);
 

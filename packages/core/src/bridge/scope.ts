@@ -1,3 +1,4 @@
+import type { ResolvedEndpoint } from "../config/resolve.ts";
 import type { AckContext, OpenContext, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";
 import type { DeadLetters, Progress, Retries } from "../contract/failures.ts";
@@ -21,6 +22,8 @@ export interface BridgeScope extends StoreContext {
   readonly registry: Registry;
   readonly references: References;
   readonly shared: SharedResources;
+  /** See `OpenContext.atBridgeStop`. */
+  readonly atStop: Set<() => Promise<void>>;
   /** See `BridgeOptions`. */
   readonly assertWritable?: ((path: string, isOpening?: boolean) => void) | undefined;
   readonly drainIdleMs: number;
@@ -56,6 +59,8 @@ export interface OpenScope
   readonly failsToRoute?: boolean | undefined;
   readonly handlerWrappers: Map<string, HandlerWrapper>;
   readonly beforeSend?: Map<string, (batch: MessageBatch) => MessageBatch> | undefined;
+  /** See `Bridge.openPlanned`. Absent for an endpoint that does not carry the route's messages. */
+  readonly adapt?: ((endpoint: ResolvedEndpoint) => ResolvedEndpoint) | undefined;
   readonly allowFaultInjection: boolean;
   readonly hasHandler?: boolean | undefined;
   readonly fieldChecks?: FieldChecks | undefined;

@@ -26,6 +26,7 @@ interface PlannedRoute {
 export interface OpenFacts {
   readonly finite?: boolean | undefined;
   readonly acksIndividually?: boolean | undefined;
+  readonly limitsDeliveries?: boolean | undefined;
   /** It implements `stopReceiving`. */
   readonly canUnsubscribe?: boolean;
   /** See `RouteRunOptions.failIfStuck`. */
@@ -55,6 +56,7 @@ export function deliveryPolicy(route: PlannedRoute): DeliveryPolicy {
     retries: !hasWaitingCallers && route.load === undefined,
     maxAttempts: options.maxAttempts,
     hasDeadLetter: route.deadLetter !== undefined,
+    hasLetterFile: route.deadLetter === undefined && !hasWaitingCallers,
     onInvalid: options.onError === "drop" ? "tolerate" : route.onError,
     writesInTurn: (sink.ordered || isOrdered) && !repliesOvertake(route),
     repliesOvertake: repliesOvertake(route),
@@ -96,6 +98,7 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
 
   return {
     afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
+    limitsDeliveries: facts.limitsDeliveries ?? false,
     acksCumulatively: isLog || route.order.scope === "all",
     givesUp: isDrain || (failIfStuck && finite),
     commitsInOrder: source.orderedCommit && !commitsOvertake,

@@ -22,12 +22,13 @@ export interface ParsedEndpoint {
 
 type Named = "endpoint" | "middleware";
 
-/** The default output, which discards messages. */
+/** The default output, which discards messages. Its URI is accepted too, so that `"null:"` is valid in every form. */
 const DISCARD = "null";
 
 /** Splits an endpoint into its type and middlewares and reports structural errors. */
 export function parseEndpoint(raw: unknown, side: Side, known: Registry, report: Problems): ParsedEndpoint | undefined {
-  if (raw === null || raw === undefined || raw === DISCARD) return { transport: discard, middlewares: [] };
+  if (raw === null || raw === undefined || raw === DISCARD || raw === `${DISCARD}:`)
+    return { transport: discard, middlewares: [] };
   if (!isMap(raw)) {
     const message = `an endpoint is a map with one endpoint key, not ${typeName(raw)}`;
     const isUri = typeof raw === "string" && /[:./]/.test(raw);

@@ -252,9 +252,10 @@ export interface AdvancedOutputCapabilities {
     | undefined;
   /**
    * Whether the sink collects many batches before it stores them, as in a rolling file. Default: `false`. Such a sink
-   * delays the acks of the source through `OpenContext.acks.deferredAcks`.
+   * delays the acks of the source through `OpenContext.acks.deferredAcks`. With `"briefly"`, it only waits
+   * for a sync, so the route may demand the acks often.
    */
-  readonly defersAcks?: boolean;
+  readonly defersAcks?: boolean | "briefly";
 }
 
 /** Tuning and diagnostic information about one side of an endpoint. It is read when the configuration is validated. */

@@ -90,10 +90,12 @@ export interface OpenContext {
    */
   slowStep(concurrency: number): SlowStep;
   /**
-   * For a source that discards a message after the route has nacked it, as at a delivery limit. Logs the error and counts the
-   * message as received again and dropped, so that it appears in the route's status and a drain exits with 1.
+   * For a source that discards a nacked message, as at a delivery limit, or sees that its server has lost unread ones. Logs the
+   * error and counts them as received and dropped, so that they appear in the route's status and a drain exits with 1.
+   * @param id The id or position of the first message.
+   * @param count Default: 1.
    */
-  reportDropped(id: string, error: unknown): void;
+  reportDropped(id: string, error: unknown, count?: number): void;
 
   // Facts about the route.
 

@@ -54,6 +54,11 @@ export interface MessageEffects {
    * it computes from the source's rows. Before an output that applies change events, the route is then invalid.
    */
   readonly changeHazard?: ReplayHazard | undefined;
+  /**
+   * Whether it keeps no state, calls nothing and does the same on both sides. Default: `false`. If a route begins with such
+   * steps, the messages that are in its source's buffer at a stop pass them before they become dead letters.
+   */
+  readonly isPure?: boolean;
   /** Whether it removes messages that repeat an earlier one. Default: `false`. */
   readonly removesDuplicates?: boolean;
   /**

@@ -73,7 +73,7 @@ export interface Consumer extends AdvancedConsumer {
   /**
    * Releases resources, unblocks a pending `receive` and requeues unacked messages. Called when the route ends and
    * before each reconnect. It must be idempotent.
-   * @throws The error is only logged as a warning. The route waits at most 2 seconds for the result.
+   * @throws The error is only logged as a warning. The route waits at most 2 seconds, or 20 while it writes dead letters.
    */
   close(): Promise<void>;
   /**

@@ -9,6 +9,7 @@ export interface FailedMessage {
   /** As the failing step received it. */
   readonly message: Message;
   readonly error: unknown;
+  /** 0 for a message of a closing source, which no step has seen. */
   readonly attempts: number;
   /** From `MessageBatch.locate`. */
   readonly location: string | undefined;
@@ -22,12 +23,12 @@ export interface Progress {
   readonly awaitsHandler: boolean;
 }
 
-/** The route's open `dead_letter` endpoint. */
+/** The route's open `dead_letter` endpoint, or else its letter file. */
 export interface DeadLetters {
   /**
    * Writes one letter per message. Calls may overlap. Never rejects.
    * @param at Where the messages have failed: `handler`, `output` or a config path. A component's context passes its own path.
-   * @returns For each message `dead_lettered` once its letter is durable, or else a failure with a `connection` error.
+   * @returns For each message `dead_lettered` once its letter is durable, or else a failure.
    */
   write(
     step: RouteStep,
@@ -48,9 +49,13 @@ export interface FailurePolicy {
   /** The route's `max_attempts`. */
   readonly maxAttempts: number;
   readonly hasDeadLetter: boolean;
+  /** The route has no `dead_letter`, and saves a message that it would lose in a file in its folder. */
+  readonly hasLetterFile: boolean;
+  /** At open: the source discards a message after some deliveries, which each stop at that message would use up. */
+  readonly limitsDeliveries: boolean;
   /** At open: how a message is given back after `maxAttempts`, if the route has no `dead_letter`. */
   readonly afterLastAttempt: "nack" | "retry" | "drop";
-  /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it does not fail a drain. */
+  /** The route's `on_error`. `tolerate` is a `drop` that the configuration asks for, so it saves nothing and does not fail a drain. */
   readonly onInvalid: "fail" | "drop" | "tolerate";
   /** At open: the route is a drain, so it fails where another one would keep retrying. */
   readonly givesUp: boolean;
@@ -72,6 +77,8 @@ export interface Verdict {
   readonly delayMs?: number;
   /** With `reject` and `return`: the message is a request, whose sender gets an error reply. */
   readonly sendsErrorReply?: boolean | undefined;
+  /** The message would be lost, so write it to the route's letter file first. It then counts as a dead letter. */
+  readonly isSaved?: boolean;
   /** The configuration asks to drop such messages, so this one does not make a drain exit with 1. */
   readonly isTolerated?: boolean;
 }

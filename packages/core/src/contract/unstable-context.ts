@@ -14,8 +14,10 @@ declare module "../plugin.ts" {
     readonly stepName?: string | undefined;
     /** For an input middleware: the policy for transient failures, if the route retries messages itself. */
     readonly retries?: Retries | undefined;
-    /** For an input or input middleware: the route's open `dead_letter`, if it has one. */
+    /** For an input or input middleware: the route's open `dead_letter` if `hasDeadLetter` is set, or else its letter file. */
     readonly deadLetters?: DeadLetters | undefined;
+    /** What `Bridge.stop` calls when all routes have ended. Absent in tests of one component. */
+    readonly atBridgeStop?: Set<() => Promise<void>>;
     /** Returns the progress of a message that fails at a config path, for its dead letter. Absent outside a route. */
     readonly progressAt?: ((path: string) => Progress | undefined) | undefined;
     /** For an output endpoint: its resolved capabilities, including changes made by its middlewares. */
@@ -36,6 +38,8 @@ declare module "../plugin.ts" {
     readonly allowFaultInjection: boolean;
     /** The route has a handler, which may change payloads in any way. */
     readonly hasHandler?: boolean | undefined;
+    /** The route is that of `mqb copy`, which has no folder of its own. */
+    readonly isCopy?: boolean | undefined;
     /** Which missing fields fail the route. Absent outside a route. */
     readonly fieldChecks?: FieldChecks | undefined;
   }

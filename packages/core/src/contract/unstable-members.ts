@@ -31,6 +31,8 @@ declare module "../plugin.ts" {
     readonly finite?: boolean | undefined;
     /** The source declares `orderedCommit`, but has found after connecting that it acks each message separately. */
     readonly acksIndividually?: boolean | undefined;
+    /** The server discards a message after some deliveries, as a quorum queue does, so stopping at one would not keep it. */
+    readonly limitsDeliveries?: boolean | undefined;
     /**
      * For a listener whose route a reload replaces: keep the socket open, and let new requests wait for the next route, until
      * `successor` resolves. `receive` returns the requests that have already arrived and then throws `endOfInput()`.

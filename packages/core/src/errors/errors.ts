@@ -90,6 +90,10 @@ export const coreErrors = defineErrors("MQB_CORE", {
   ERROR_REPLY: retryable<{ target: string; code: string }>((p) => `${p.target} replied with the error ${p.code}`),
   HANDLER_FAILED: retryable<object>(() => "the handler failed"),
   DEAD_LETTER_FAILED: connection<object>(() => "a dead letter could not be written", "check the route's dead_letter"),
+  LETTER_FILE_FAILED: connection<{ path: string }>(
+    (p) => `a failed message could not be saved in ${p.path}`,
+    "make that folder writable, or give the route a dead_letter",
+  ),
   BATCH_RESULT: config<{ what: string; count: number }>(
     (p) => `the batch handler returned ${p.what} for ${p.count} messages`,
     "return nothing, or an array with one entry per message; null publishes nothing for its message",

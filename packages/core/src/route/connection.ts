@@ -1,29 +1,27 @@
 import { setMaxListeners } from "node:events";
-import { closeEndpoint } from "../bridge/close.ts";
-import { ownContext, receivesAfter, withoutLinks } from "../bridge/context.ts";
+import { closeEndpoint, type LetterWrites } from "../bridge/close.ts";
+import { receivesAfter } from "../bridge/context.ts";
 import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
 import { GuardedKeys } from "../bridge/provenance.ts";
 import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
 import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
-import { writesLetterRecords } from "../config/check-dead-letter.ts";
 import { afterOpen } from "../config/delivery-policy.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
 import type { Closing } from "../contract/context.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
-import { failed } from "../contract/disposition.ts";
 import type { Consumer, EndpointStatus, Publisher } from "../contract/endpoint.ts";
-import type { DeadLetters, RouteStep } from "../contract/failures.ts";
+import type { RouteStep } from "../contract/failures.ts";
 import type { FieldChecks } from "../contract/field-checks.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { idleTimer } from "../util/async.ts";
-import { DeadLetterWriter } from "./failure/dead-letters.ts";
 import { HANDLER, progressAt } from "./failure/passed-steps.ts";
 import { RouteRequests, sendsErrorReplies } from "./failure/requests.ts";
+import { LETTERS_PATH, RouteLetters } from "./failure/route-letters.ts";
 import type { RouteContext } from "./flow/context.ts";
 import { throughHandler } from "./handler/replay.ts";
 import { Pump } from "./pump.ts";
@@ -53,6 +51,7 @@ export interface ConnectionSettings extends RouteContext {
   readonly failIfStuck: boolean;
   /** By path; outlives the connection. */
   readonly sessions: Map<string, Session>;
+  readonly letterWrites: LetterWrites;
 }
 
 /**
@@ -73,6 +72,7 @@ export class Connection {
   private readonly scope: OpenScope;
   private readonly assignments: Assignments;
   private readonly pacer: Pacer;
+  private readonly letters: RouteLetters;
   private readonly load: RouteLoad | undefined;
   /** Aborted when opening is canceled, and after the endpoints are closed. */
   private readonly lifetime = new AbortController();
@@ -90,8 +90,6 @@ export class Connection {
   private pump: Pump | undefined;
   private consumer: Consumer | undefined;
   private publisher: Publisher | undefined;
-  private deadLetterPublisher: Publisher | undefined;
-  private deadLetters: DeadLetterWriter | undefined;
 
   constructor(settings: ConnectionSettings) {
     const { plan, bridge, clock, interactive } = settings;
@@ -111,6 +109,7 @@ export class Connection {
     this.assignments = new Assignments(plan.delivery, clock);
     this.pacer = new Pacer(plan, this.assignments, clock);
     this.scope = this.createScope(accounting, requests);
+    this.letters = new RouteLetters(settings, this.scope);
   }
 
   /** The number of messages in the batches in flight. */
@@ -145,7 +144,7 @@ export class Connection {
       await this.openSinks();
 
       this.opening = "input";
-      const deadLetters = this.deadLetters && { write: this.writeInputLetters };
+      const deadLetters = this.letters.forInput;
       const inputScope = { ...this.scope, keepsOrder: plan.order.scope !== "none", deadLetters };
       this.consumer = await openConsumer(plan.input, inputScope, this.injector);
       this.policy = this.policyFor(this.consumer);
@@ -195,10 +194,10 @@ export class Connection {
     scope.acks.deferredAcks?.cancelTimers();
 
     // The dead-letter endpoint closes last, because a source that cannot redeliver writes its buffer there.
-    if (this.consumer) await closeEndpoint(this.consumer, "source", scope);
+    const { letterWrites } = this.settings;
+    if (this.consumer) await closeEndpoint(this.consumer, "source", { ...scope, letterWrites });
     if (this.publisher) await closeEndpoint(this.publisher, "target", scope);
-    this.deadLetters?.flushLog();
-    if (this.deadLetterPublisher) await closeEndpoint(this.deadLetterPublisher, "dead-letter endpoint", scope);
+    await this.letters.close();
 
     this.assignments.cancelTimer();
     this.settings.attempts.disconnected();
@@ -219,7 +218,9 @@ export class Connection {
 
     // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
     const keepsOrder = plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output));
-    const defersAcks = !plan.load && withDescendants(plan.output).some(({ output }) => output?.defersAcks);
+    const deferrals = withDescendants(plan.output).map(({ output }) => output?.defersAcks);
+    const defersAcks = !plan.load && deferrals.some(Boolean);
+    const isBrief = !deferrals.includes(true);
     const mayChangeMessages = handler !== undefined || plan.input.definition.structural;
 
     return {
@@ -255,7 +256,7 @@ export class Connection {
       },
 
       acks: {
-        deferredAcks: defersAcks ? new AckGate(clock, { listener: source.listener, draining }) : undefined,
+        deferredAcks: defersAcks ? new AckGate(clock, { listener: source.listener, draining, isBrief }) : undefined,
         load: this.load,
         positionLink: plan.storedPositions && { ...plan.storedPositions, leader: undefined, sinks: new Set() },
         ownership: this.assignments,
@@ -298,60 +299,29 @@ export class Connection {
     };
   }
 
-  /** Opens the output, and the dead-letter endpoint if the route has one. */
+  /** Opens the output and the dead letters. */
   private async openSinks(): Promise<void> {
     const { plan, handler } = this.settings;
     const { reentries, scope } = this;
 
     this.opening = "output";
     this.publisher = await openPublisher(plan.output, scope);
-    if (!plan.deadLetter) return;
 
     this.opening = "handler";
-    const { publisher, writer, path } = await this.openDeadLetter(plan.deadLetter, scope);
-    this.deadLetterPublisher = publisher;
-    this.deadLetters = writer;
+    await this.letters.open();
     if (!reentries) return;
 
     // Let a replay pass the dead letters to the output, or through the handler first.
-    const target = { path, below: plan.output.output };
+    const target = { path: LETTERS_PATH, below: plan.output.output, tables: scope.tables };
     this.publisher = shareForReplay(this.publisher, target, reentries, scope.acks.deferredAcks);
-    if (handler) reentries.set(HANDLER, { send: throughHandler(reentries.get(path)!, handler, plan) });
+    if (handler) reentries.set(HANDLER, { send: throughHandler(reentries.get(LETTERS_PATH)!, handler, plan) });
   }
-
-  private async openDeadLetter(endpoint: ResolvedEndpoint, scope: OpenScope) {
-    const publisher = await openPublisher(endpoint, {
-      ...withoutLinks(scope),
-      tables: { receives: "some" },
-      storesDeadLetters: true,
-    });
-    const context = { ...ownContext(endpoint, "output", scope), log: scope.bridge.log };
-    const writer = new DeadLetterWriter(publisher, context, { writesRecords: writesLetterRecords(endpoint) });
-    return { publisher, writer, path: context.path };
-  }
-
-  /**
-   * Writes the dead letters of the input, and opens their endpoint again if the connection has closed. A source can stay
-   * subscribed during a reconnect, and has to dead-letter its buffer if the route is stopped meanwhile.
-   */
-  private readonly writeInputLetters: DeadLetters["write"] = async (step, failures, signal, at) => {
-    if (!this.lifetime.signal.aborted) return await this.deadLetters!.write(step, failures, signal, at);
-
-    const scope = { ...this.scope, signal, closing: () => this.closing(false) };
-    try {
-      const { publisher, writer } = await this.openDeadLetter(this.settings.plan.deadLetter!, scope);
-      const outcomes = await writer.write(step, failures, signal, at);
-      await closeEndpoint(publisher, "dead-letter endpoint", scope);
-      return outcomes;
-    } catch (cause) {
-      return failures.map(() => failed(coreErrors.DEAD_LETTER_FAILED({}, { cause })));
-    }
-  };
 
   private policyFor({ finite, acksIndividually, stopReceiving }: Consumer): DeliveryPolicy {
     const { plan, bridge, failIfStuck } = this.settings;
+    const { limitsDeliveries } = this.scope.accounting.policy;
     const canUnsubscribe = stopReceiving !== undefined;
-    const policy = afterOpen(plan, { finite, acksIndividually, canUnsubscribe, failIfStuck });
+    const policy = afterOpen(plan, { finite, acksIndividually, limitsDeliveries, canUnsubscribe, failIfStuck });
     return bridge.reuseBuffers ? policy : { ...policy, recyclesBuffers: false };
   }
 
@@ -368,7 +338,7 @@ export class Connection {
   }
 
   private startPump(): Pump {
-    const { consumer, publisher, scope, policy, assignments, pacer, deadLetters, injector } = this;
+    const { consumer, publisher, scope, policy, assignments, pacer, injector } = this;
     if (!consumer || !publisher) throw new Error("the connection is not open");
 
     this.pump = new Pump(this.load?.wrap(consumer) ?? consumer, publisher, {
@@ -376,7 +346,7 @@ export class Connection {
       policy,
       assignments,
       pacer,
-      deadLetters,
+      deadLetters: this.letters.writer,
       injector,
       accounting: scope.accounting,
       handlerWrappers: scope.handlerWrappers,
@@ -393,7 +363,7 @@ export class Connection {
   private async flush(end: ConnectionEnd): Promise<ConnectionEnd> {
     const { fieldChecks } = this.settings;
     try {
-      const flushes = [this.publisher, this.deadLetterPublisher].map(async (sink) => await sink?.flush?.());
+      const flushes = [this.publisher, this.letters.endpoint].map(async (sink) => await sink?.flush?.());
       await orAborted(Promise.all(flushes), this.aborting.signal);
       this.reachedEnd = end.reason === "drained" || end.reason === "end";
 

@@ -50,6 +50,11 @@ export interface RouteRunOptions {
    * mask or remove, or none. Default: `hidden`.
    */
   readonly requireColumns?: "all" | "hidden" | "none";
+  /**
+   * A route without `dead_letter` saves the messages that it would otherwise lose in a file under `.mqb/`. Pass `false` to drop
+   * them, as in a test. Default: `true`.
+   */
+  readonly letterFile?: boolean;
   /** Enables `Route.inject` and `Route.reentry`. */
   readonly interactive?: boolean;
   /** A route with a `schedule` runs once, as soon as no replica runs it, and ends with the result. */
@@ -329,6 +334,7 @@ export class RouteRun {
       lag: new LagTracker(clock, redelivers),
       finishedWork: redelivers ? new FinishedWork(clock, plan.options.maxInFlightBytes) : undefined,
       sessions: new Map(run.inputSession && [["input", run.inputSession]]),
+      letterWrites: { pending: new Set(), finished: 0 },
       capacityChanged: new Wakeup(),
 
       fieldChecks: run.requireFields ? { checks: new Set(), onlyTypos: run.requireFields === "typos" } : undefined,
@@ -362,7 +368,7 @@ export class RouteRun {
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
 
     await this.backlog.close();
-    await disposeSessions({ route: this.name, bridge: this.bridge, sessions: this.settings.sessions });
+    await disposeSessions({ ...this.settings, route: this.name });
     this.finish(end, reportStart);
 
     // A failure at startup is not logged, because the caller of `start` gets it.

@@ -46,28 +46,26 @@ export class Semaphore {
 }
 
 /**
- * Runs tasks one at a time in sequence order. Numbers start at 0 and have no gaps; each task calls `enter`, then
- * `leave`.
+ * Admits a task when all earlier ones have left. Numbers start at 0 and have no gaps. Each task calls `leave`, and calls `enter`
+ * first if it needs to wait.
  */
 export class Sequencer {
-  private current = 0;
-  private readonly waiting = new Map<number, () => void>();
+  private next = 0;
+  /** The numbers below `next` that have not left, in order, each with the function that admits it if it is waiting. */
+  private readonly open = new Map<number, (() => void) | undefined>();
 
   /** Returns a promise to await, or `undefined` if the task can run immediately. */
   enter(number: number): Promise<void> | undefined {
-    if (number === this.current) return undefined;
-    return new Promise((resolve) => this.waiting.set(number, resolve));
+    while (this.next <= number) this.open.set(this.next++, undefined);
+    if (this.open.keys().next().value === number) return undefined;
+    return new Promise((resolve) => this.open.set(number, resolve));
   }
 
-  /** Releases the next task. */
+  /** Admits the earliest remaining task, if it is waiting. */
   leave(number: number): void {
-    if (number !== this.current) throw new Error(`sequencer: ${number} was released while ${this.current} is current`);
-    this.current += 1;
-    const next = this.waiting.get(this.current);
-    if (next) {
-      this.waiting.delete(this.current);
-      next();
-    }
+    while (this.next <= number) this.open.set(this.next++, undefined);
+    this.open.delete(number);
+    this.open.values().next().value?.();
   }
 }
 

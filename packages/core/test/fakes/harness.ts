@@ -1,3 +1,4 @@
+import { vi } from "vitest";
 import { type Bridge, createBridge } from "../../src/bridge/bridge.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
 import type { OpenContext } from "../../src/contract/context.ts";
@@ -5,6 +6,7 @@ import type { EndpointDefinition, MiddlewareDefinition } from "../../src/contrac
 import type { Consumer, Publisher } from "../../src/contract/endpoint.ts";
 import type { HandlerConfig } from "../../src/contract/handler.ts";
 import { createRegistry } from "../../src/plugin/registry.ts";
+import { LetterFile } from "../../src/route/failure/letter-file.ts";
 import type { Route, RouteRunOptions } from "../../src/route/route.ts";
 import { FakeClock } from "./clock.ts";
 import { FakeConsumer } from "./consumer.ts";
@@ -26,6 +28,8 @@ export interface HarnessOptions<C extends Consumer, P extends Publisher> {
   /** Further fields of the route. */
   readonly route?: Readonly<Record<string, unknown>>;
   readonly run?: RouteRunOptions;
+  /** Called with the payloads that the route appends to its letter file. It may reject. */
+  readonly onSave?: (payloads: string[]) => Promise<void>;
 }
 
 export interface Harness<C, P> {
@@ -35,6 +39,8 @@ export interface Harness<C, P> {
   readonly log: FakeLogger;
   readonly consumer: C;
   readonly publisher: P;
+  /** The payloads in the route's letter file. */
+  readonly saved: string[];
 }
 
 /** A route from a fake source (`source`) to a fake sink (`sink`), on a fake clock. */
@@ -59,7 +65,15 @@ export function harness<C extends Consumer = FakeConsumer, P extends Publisher =
   const bridge = createBridge({ registry, clock, log, baseDir: "/nowhere", ...waits });
   const config = { input: { source: {} }, handler: options.handler, output: { sink: {} }, ...options.route };
   const route = bridge.route("r", config, options.run);
-  return { bridge, route, clock, log, consumer: consumer as C, publisher: publisher as P };
+
+  // The fake clock would not wait for a real disk.
+  const saved: string[] = [];
+  vi.spyOn(LetterFile.prototype, "append").mockImplementation(async (_, lines) => {
+    const payloads = lines.split("\n").flatMap((line) => (line ? [JSON.parse(line).payload] : []));
+    await options.onSave?.(payloads);
+    saved.push(...payloads);
+  });
+  return { bridge, route, clock, log, saved, consumer: consumer as C, publisher: publisher as P };
 }
 
 /** Runs a route to completion, skipping all delays. */

@@ -39,7 +39,7 @@ describe("a batch handler", () => {
       invalid,
       new Error("x"),
     ]);
-    expect([publisher.texts, consumer.nacked, result.accounting.dropped]).toEqual([["a"], ["d"], 1]);
+    expect([publisher.texts, consumer.nacked, result.accounting.deadLettered]).toEqual([["a"], ["d"], 1]);
   });
 
   it("retries only the messages for which it returned a retryable error", async () => {

@@ -13,6 +13,8 @@ const DEFAULTS: FailurePolicy & History & Pick<Failure, "step"> = {
   retries: true,
   maxAttempts: 3,
   hasDeadLetter: false,
+  hasLetterFile: false,
+  limitsDeliveries: false,
   afterLastAttempt: "nack",
   onInvalid: "drop",
   givesUp: false,
@@ -37,6 +39,9 @@ const EXHAUSTED: Facts = { isExhausted: true };
 const BROKEN: Facts = { ...LAST, letGoInARow: 3, msSinceLetGo: 59_999 };
 const LOST: Facts = { needsReconnect: true };
 const THROTTLED: Facts = { ...DRAIN, isThrottled: true, outages: 10 };
+const FILE: Facts = { hasLetterFile: true };
+const QUORUM: Facts = { limitsDeliveries: true };
+const SAVED = { isSaved: true };
 const REPLY = { sendsErrorReply: true };
 
 // biome-ignore format: one row per line
@@ -44,6 +49,14 @@ const TABLE: Record<Failure["class"], Row[]> = {
   invalid: [
     ["with dead_letter", { ...LETTERS, ...FAIL }, "dead_letter", "continue"],
     ["by default", {}, "reject", "continue", { isTolerated: false }],
+    ["by default, with a letter file", FILE, "reject", "continue", SAVED],
+    ["with on_error: drop and a letter file", { ...FILE, onInvalid: "tolerate" }, "reject", "continue"],
+    ["with on_error: fail and a letter file", { ...FILE, ...FAIL }, "nack", "fail"],
+    ["with on_error: fail, from a live subscription", { ...FILE, ...FAIL, losesAtStop: true }, "nack", "fail", SAVED],
+    ["with on_error: fail, from a quorum queue", { ...FILE, ...FAIL, ...QUORUM }, "reject", "continue", SAVED],
+    ["in a copy from a quorum queue", { ...FAIL, ...QUORUM }, "nack", "fail"],
+    ["of a request, with a letter file", { ...FILE, ...REQUEST }, "reject", "continue", REPLY],
+    ["of an injected message, with a letter file", { ...FILE, hasCaller: true }, "reject", "continue"],
     ["with on_error: drop", { onInvalid: "tolerate" }, "reject", "continue", { isTolerated: true }],
     ["with on_error: fail", FAIL, "nack", "fail"],
     ["with on_error: fail, without redelivery", { ...FAIL, ...LOSSY }, "reject", "continue", { isTolerated: false }],
@@ -66,6 +79,8 @@ const TABLE: Record<Failure["class"], Row[]> = {
     ["at last, from a queue", LAST, "nack", "continue", { delayMs: 0 }],
     ["at last, from a log or on an ordered route", { ...LAST, ...LOG }, "retry", "continue", { delayMs: 80 }],
     ["at last, without redelivery", { ...LAST, ...LOSSY }, "drop", "continue"],
+    ["at last, from a queue, with a letter file", { ...LAST, ...FILE }, "nack", "continue"],
+    ["at last, without redelivery, with a letter file", { ...LAST, ...LOSSY, ...FILE }, "drop", "continue", SAVED],
     ["at last, in a drain", { ...LAST, ...DRAIN }, "nack", "fail"],
     ["at last, in a drain of a log", { ...LAST, ...DRAIN, ...LOG }, "nack", "fail"],
     ["at last, in a drain without redelivery", { ...LAST, ...DRAIN, ...LOSSY }, "drop", "continue"],
@@ -106,6 +121,8 @@ const TABLE: Record<Failure["class"], Row[]> = {
     ["from a queue", LETTERS, "nack", "continue"],
     ["without redelivery", LOSSY, "drop", "continue"],
     ["without redelivery, with dead_letter", { ...LOSSY, ...LETTERS }, "dead_letter", "continue"],
+    ["of a live subscription at a reconnect", { ...FILE, losesAtStop: true }, "nack", "continue"],
+    ["of a live subscription at a stop", { ...FILE, losesAtStop: true, isStop: true }, "nack", "continue", SAVED],
   ],
   config: [
     ["from a queue", LETTERS, "nack", "fail"],
@@ -118,5 +135,6 @@ describe.each(Object.keys(TABLE) as Failure["class"][])("a failure of the class 
   it.each(TABLE[failureClass])("%s", (_, facts, message, route, rest = {}) => {
     const all = { ...DEFAULTS, ...facts, class: failureClass };
     expect(decide(all, all, all)).toMatchObject({ message, route, ...rest });
+    expect(decide(all, all, all).isSaved).toBe(rest.isSaved);
   });
 });

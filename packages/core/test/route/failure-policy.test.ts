@@ -28,10 +28,11 @@ async function continuing(options: HarnessOptions<FakeConsumer, FakePublisher>) 
 }
 
 describe("drop", () => {
-  it("is the default, settles the message as reject and fails a drain's exit code", async () => {
-    const { dispositions, status } = await continuing({});
+  it("is the default, saves the message, settles it as reject and fails a drain's exit code", async () => {
+    const { dispositions, status, saved } = await continuing({});
+    expect(saved).toEqual(["bad"]);
     expect(dispositions()).toEqual(["ack", "reject", "ack"]);
-    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message }]);
+    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message, saved: true }]);
   });
 
   it("is tolerated if the route asks for it, also where changes are applied", async () => {
@@ -76,9 +77,9 @@ describe("fail", () => {
     expect(status).toMatchObject({ healthy: true, drops: [], accounting: { delivered: 3, nacked: 1 } });
   });
 
-  it("drops the message of an input that cannot redeliver, and does not tolerate it", async () => {
+  it("saves the message of an input that cannot redeliver, and does not tolerate it", async () => {
     const { status } = await continuing({ ...FAIL, input: { redelivery: "none" } });
-    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message }]);
+    expect(status.drops).toEqual([{ code: INVALID.code, count: 1, cause: INVALID.message, saved: true }]);
   });
 
   it.each([

@@ -46,7 +46,8 @@ it("a bridge without a logger reports dropped messages on stderr", async () => {
   const write = vi.spyOn(console, "error").mockReturnValue();
   const endpoints = { a: source(() => new FakeConsumer([["x"]], { ends: true })), b: sink(() => new FakePublisher()) };
   const bridge = createBridge({ registry: createRegistry([plugin({ endpoints })]) });
-  const route = bridge.route("r", { input: { a: {} }, output: { b: {} }, handler: () => Promise.reject(invalid) });
+  const config = { input: { a: {} }, output: { b: {} }, handler: () => Promise.reject(invalid) };
+  const route = bridge.route("r", config, { letterFile: false });
   await route.start();
   await route.done;
   expect(write).toHaveBeenCalledWith(expect.stringContaining(invalid.message));

@@ -100,7 +100,7 @@ describe("a handler", () => {
     ["a permanent mqb error", new MqbError("MQB_X", "permanent", "never")],
     ["an error that is not `retryable`", Object.assign(new Error("never"), { retryable: false })],
     ["a wrapped permanent error", new Error("outer", { cause: new MqbError("MQB_X", "permanent", "never") })],
-  ])("that throws %s drops the message, and keeps the rest of the batch", async (_, error) => {
+  ])("that throws %s saves the message, and keeps the rest of the batch", async (_, error) => {
     const { publisher, consumer, accounting, log } = await handling(
       (message) => {
         if (message.text() === "bad") throw error;
@@ -110,8 +110,8 @@ describe("a handler", () => {
     );
     expect(publisher.texts).toEqual(["a", "c"]);
     expect(consumer.acked).toEqual(["a", "bad", "c"]);
-    expect(accounting).toMatchObject({ delivered: 2, dropped: 1 });
-    expect(log.at("error")[0]).toMatch(/^dropped message .*: .*never$/);
+    expect(accounting).toMatchObject({ delivered: 2, deadLettered: 1 });
+    expect(log.at("warn")[0]).toMatch(/^sent a message to the dead letters in .*: .*never$/);
   });
 
   it.each([

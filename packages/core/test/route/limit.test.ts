@@ -69,7 +69,7 @@ describe("a limit", () => {
     const h = harness({ consumer: numbers(), publisher, route: { concurrency: 4 }, run: { limit: 23 } });
     const { accounting } = await runToEnd(h);
     expect(accounting.delivered).toBe(23);
-    expect(accounting.dropped + accounting.filtered + accounting.nacked).toBe(accounting.received - 23);
+    expect(accounting.deadLettered + accounting.filtered + accounting.nacked).toBe(accounting.received - 23);
   });
 
   it("is exact with an input filter", async () => {
@@ -124,7 +124,7 @@ describe("a limit", () => {
     const h = harness({ consumer: numbers(), publisher, ...tripling, run: { limit: 5 } });
     const { accounting } = await runToEnd(h);
     expect(publisher.texts).toEqual(["0a", "0b", "0c", "1a", "1b", "1c", "2a", "2b"]);
-    expect(accounting).toMatchObject({ delivered: 5, dropped: 3, inFlight: 0 });
+    expect(accounting).toMatchObject({ delivered: 5, deadLettered: 3, inFlight: 0 });
     const [commit] = h.consumer.commits;
     const types = [...publisher.texts.map((text) => (text.endsWith("a") ? "reject" : "ack")), ...Array(7).fill("nack")];
     expect(commit!.dispositions?.map(({ type }) => type)).toEqual(types);

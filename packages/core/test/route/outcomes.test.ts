@@ -55,8 +55,8 @@ describe("outcomes", () => {
       replied: 1,
       filtered: 1,
       deduplicated: 0,
-      deadLettered: 1,
-      dropped: 1,
+      deadLettered: 2,
+      dropped: 0,
       nacked: 1,
       inFlight: 0,
     });
@@ -93,12 +93,13 @@ describe.each(forms)("an error of the sink, %s,", (_, form) => {
     expect(route.state).toBe("running");
   });
 
-  it("that is permanent drops, counted by cause and logged", async () => {
-    const { dispositions, status, log } = await sending(form(error("permanent")));
+  it("that is permanent saves, counted by cause and logged", async () => {
+    const { dispositions, status, log, saved } = await sending(form(error("permanent")));
     expect(dispositions).toEqual(["reject", "reject", "reject"]);
     expect(status.drops).toMatchObject([{ code: "MQB_FAKE_PERMANENT", count: 3 }]);
     expect(status.error).toContain("permanent one");
-    expect(log.at("error")).toHaveLength(3);
+    expect(saved).toHaveLength(3);
+    expect(log.at("warn")[0]).toContain("to the dead letters in .mqb/mqb-route-r/dead-letters.jsonl");
   });
 
   it("that exhausted its retries nacks after the longest backoff", async () => {
@@ -154,21 +155,19 @@ describe("a malformed result from the sink", () => {
 });
 
 describe("a source that cannot redeliver", () => {
-  it.each(["retryable", "connection"] as const)(
-    "counts a message that is nacked for a %s error as dropped",
-    async (kind) => {
-      const consumer = new FakeConsumer([["a", "b"]]);
-      const publisher = new FakePublisher(() => [ACCEPTED, failed(error(kind))]);
-      const h = harness({ consumer, publisher, input: { redelivery: "none" }, route: { max_attempts: 1 } });
-      await h.route.start();
-      await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
-      expect(h.route.status().accounting).toMatchObject({ delivered: 1, dropped: 1, nacked: 0 });
-      expect(h.route.status().drops).toEqual([{ code: error(kind).code, count: 1, cause: `${kind} one` }]);
-      // The source still gets the nack, so that it can report it.
-      expect(consumer.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack"]);
-      await h.route.stop();
-    },
-  );
+  it.each(["retryable", "connection"] as const)("saves a message that is nacked for a %s error", async (kind) => {
+    const consumer = new FakeConsumer([["a", "b"]]);
+    const publisher = new FakePublisher(() => [ACCEPTED, failed(error(kind))]);
+    const h = harness({ consumer, publisher, input: { redelivery: "none" }, route: { max_attempts: 1 } });
+    await h.route.start();
+    await until(() => consumer.commits.length === 1 && h.route.status().inFlight.batches === 0);
+    expect(h.route.status().accounting).toMatchObject({ delivered: 1, deadLettered: 1, nacked: 0 });
+    expect(h.saved).toEqual(["b"]);
+    expect(h.route.status().drops).toEqual([{ code: error(kind).code, count: 1, cause: `${kind} one`, saved: true }]);
+    // The source still gets the nack, so that it can report it.
+    expect(consumer.commits[0]!.dispositions?.map(({ type }) => type)).toEqual(["ack", "nack"]);
+    await h.route.stop();
+  });
 
   it("has a batch dead-lettered that an input middleware still holds at a stop", async () => {
     const holding = middleware({

@@ -4,6 +4,7 @@ import { MqbError } from "../../src/errors/mqb-error.ts";
 import { createBackoff } from "../../src/route/reconnect.ts";
 import { FakeConsumer, type Step } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
+import { FakePublisher } from "../fakes/publisher.ts";
 import { settled, until } from "../fakes/until.ts";
 
 const outage = new MqbError("X", "connection", "away");
@@ -92,6 +93,23 @@ describe("a route that lost its connection", () => {
       await clock.run(route.stop());
     },
   );
+
+  it.each([
+    { waitMs: 0, expected: ["a", "b"] },
+    { waitMs: 5000, expected: [] },
+  ])("saves $expected of an in-process source if stopped $waitMs ms into a reconnect", async ({ waitMs, expected }) => {
+    const { opened, consumer } = connections([["a", "b"]], [["a", "b"]]);
+    const publisher = new FakePublisher((_, call) => (call === 1 ? Promise.reject(outage) : undefined));
+    const input = { redelivery: "in-process" } as const;
+    const { route, clock, saved } = harness({ consumer, publisher, input, route: { reconnect_interval_ms: 1000 } });
+    await route.start();
+    await until(() => publisher.sent.length === 1);
+    await settled();
+
+    await clock.advance(waitMs);
+    await clock.run(route.stop());
+    expect([opened.length, saved]).toEqual([waitMs === 0 ? 1 : 2, expected]);
+  });
 
   it("logs the hint of an error that interrupts a running route", async () => {
     const limit = new MqbError("X", "connection", "too many", { hint: "raise the limit" });

@@ -253,17 +253,23 @@ describe("the log of a failing route", () => {
   });
 
   it.each([
-    [{}, [], ["stopping while offset 1 is failing, and the source may not deliver it again"]],
-    [DEAD_LETTER, ["1"], []],
+    [
+      { run: { letterFile: false } },
+      [],
+      ["stopping while offset 1 is failing, and the source may not deliver it again"],
+    ],
+    [{}, ["1"], []],
+    [{ route: DEAD_LETTER }, ["1"], []],
   ])("has a warning or a letter if a stop loses a failing message (%j)", async (options, letters, warnings) => {
-    const { clock, log, route, dead } = await start(
+    const { clock, log, route, dead, saved } = await start(
       3,
       failing((offset) => offset === 1),
-      { route: options, input: { ...PARTITION, redelivery: "in-process" } },
+      { ...options, input: { ...PARTITION, redelivery: "in-process" } },
     );
     await clock.advance(1000);
     await clock.run(route.stop());
-    expect([dead.texts, log.at("warn").filter((text) => text.includes("stopping"))]).toEqual([letters, warnings]);
+    expect([...dead.texts, ...saved]).toEqual(letters);
+    expect(log.at("warn").filter((text) => text.includes("stopping"))).toEqual(warnings);
   });
 });
 

@@ -1,4 +1,5 @@
-import { expect, it } from "vitest";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, it, vi } from "vitest";
 import { Sequencer } from "../../src/util/async.ts";
 
 it("admits numbers in order regardless of arrival order", async () => {
@@ -20,6 +21,16 @@ it("creates no promise for the current number", () => {
   expect(sequencer.enter(1)).toBeInstanceOf(Promise);
 });
 
-it("rejects a release out of order", () => {
-  expect(() => new Sequencer().leave(1)).toThrow("1 was released while 0 is current");
+it("lets a task leave without waiting, and admits a later one only when all earlier ones have left", async () => {
+  const sequencer = new Sequencer();
+  const admit = vi.fn();
+  const admission = sequencer.enter(2)?.then(admit);
+
+  sequencer.leave(1);
+  await nextTurn();
+  expect(admit).not.toHaveBeenCalled();
+
+  sequencer.leave(0);
+  await admission;
+  expect(admit).toHaveBeenCalledOnce();
 });

@@ -84,7 +84,7 @@ describe("the status of a route", () => {
     });
     await h.route.start();
     const result = await h.route.done;
-    expect(result.drops).toEqual([{ code: "MQB_BAD", count: 1, cause: "bad row" }]);
+    expect(result.drops).toEqual([{ code: "MQB_BAD", count: 1, cause: "bad row", saved: true }]);
     expect(h.route.status()).toMatchObject({ state: "completed", healthy: true, error: "bad row" });
   });
 

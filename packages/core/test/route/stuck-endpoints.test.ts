@@ -86,6 +86,15 @@ describe("a stop ends", () => {
     ]);
   });
 
+  it("without a warning if a close is slow because the process computes", async () => {
+    const h = harness();
+    Object.assign(h.clock, { busy: () => h.clock.time });
+    h.publisher.onClose = () => new Promise<void>((resolve) => h.clock.timer(4000, resolve));
+    await h.route.start();
+    expect(await stopping(h)).toMatchObject({ ms: 4000, result: { outcome: "stopped" } });
+    expect(h.log.at("warn")).toEqual([]);
+  });
+
   it("although closing fails, at once or later", async () => {
     const h = harness();
     h.consumer.onClose = () => {

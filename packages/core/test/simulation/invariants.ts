@@ -134,7 +134,7 @@ export class Invariants implements SourceObserver {
   /** A message has failed transiently, in a call of its own or with an error of its own. */
   failedAlone(payload: string): void {
     this.log(`${payload} fails`);
-    const { source, deadLetter, route } = this.scenario;
+    const { source, hasDeadLetter, route } = this.scenario;
     const times = this.attemptsOf(messageOf(payload));
     const backoffMs = Math.min(10_000, FIRST_BACKOFF_MS * 2 ** (times.length - 1));
     this.check(times.length === 0 || this.now() - times.at(-1)! >= backoffMs - 1, `${payload} had no backoff`);
@@ -142,8 +142,7 @@ export class Invariants implements SourceObserver {
     times.push(this.now());
     if (times.length === route.max_attempts) this.exhaustions += 1;
 
-    const isRetriedInPlace =
-      deadLetter === "none" && (source === "log" || (source === "queue" && isOrdered(this.scenario)));
+    const isRetriedInPlace = !hasDeadLetter && (source === "log" || (source === "queue" && isOrdered(this.scenario)));
     const mayBeHeld = isRetriedInPlace || this.exhaustions > BROKEN_TARGET;
     this.check(times.length <= route.max_attempts || mayBeHeld, `${payload} was retried after max_attempts`);
   }
@@ -171,9 +170,9 @@ export class Invariants implements SourceObserver {
 
   /** Call it when the repaired route has drained the source. */
   checkEnd(): void {
-    const { source, deadLetter } = this.scenario;
-    if (deadLetter === "writable") {
-      for (const number of this.received) this.check(this.isStored(number), `message ${number} was dropped`);
+    const { source } = this.scenario;
+    for (const number of this.received) {
+      this.check(this.mayBeAcked(number), `message ${number} was dropped without on_error: drop`);
     }
     if (source === "lossy" || !isOrdered(this.scenario)) return;
 
@@ -190,8 +189,11 @@ export class Invariants implements SourceObserver {
   }
 
   private mayBeAcked(number: number): boolean {
-    const { source, deadLetter, route } = this.scenario;
-    const dropsInvalid = deadLetter === "none" && (route.on_error === "drop" || source === "lossy");
+    const { source, hasDeadLetter, lettersFail, route } = this.scenario;
+    // Such a message has nowhere to stay.
+    if (source === "lossy" && lettersFail) return true;
+
+    const dropsInvalid = !hasDeadLetter && route.on_error === "drop";
     return this.isStored(number) || (dropsInvalid && this.foundInvalid.has(number));
   }
 

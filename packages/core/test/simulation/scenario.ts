@@ -59,11 +59,14 @@ function combineFreely(random: Random) {
     slowMessage: handler !== "none" && random.chance(0.4) ? random.int(0, 9) : undefined,
     /** Each call of the sink and of the handler takes up to this long. */
     maxLatencyMs: random.pick(0, 30, 400),
-    deadLetter: random.pick("none", "none", "writable", "writable", "failing"),
+    /** Without a `dead_letter`, the route has its letter file. */
+    hasDeadLetter: random.chance(0.5),
+    /** The first writes of letters fail. */
+    lettersFail: random.chance(0.25),
     route: {
       concurrency: random.pick(1, 4),
       batch_size: random.pick(1, 7, 512),
-      on_error: random.pick("drop", "fail"),
+      on_error: random.pick("drop", "fail", undefined),
       max_attempts: random.pick(1, 3, 10),
       commit_concurrency_limit: random.pick(2, 4096, 4096),
       max_in_flight_bytes: random.pick(20, 1_000_000, 1_000_000),

@@ -69,7 +69,7 @@ class Simulation {
   async run(): Promise<void> {
     const { scenario, invariants, source } = this;
     const { outcome } = await this.runRoute(scenario.ending);
-    const mayReconnect = scenario.fault === "disconnect" || scenario.deadLetter === "failing";
+    const mayReconnect = scenario.fault === "disconnect" || scenario.lettersFail;
     if (scenario.disturbance === "none" && !mayReconnect && outcome !== "failed") invariants.checkNoRepeats();
 
     invariants.log("repair");
@@ -101,6 +101,8 @@ class Simulation {
     const { received, ...settlements } = result.accounting;
     const settled = Object.values(settlements).reduce((sum, count) => sum + count);
     invariants.check(received === settled && settlements.inFlight === 0, "the counters do not add up");
+    const mayDrop = scenario.route.on_error === "drop" || (scenario.source === "lossy" && scenario.lettersFail);
+    invariants.check(mayDrop || settlements.dropped + settlements.rejected === 0, "the route has counted a drop");
 
     const limit = scenario.isSinkOrdered ? 1 : scenario.route.concurrency;
     invariants.check(
@@ -139,11 +141,12 @@ class Simulation {
         ordered: scenario.isSinkOrdered,
         idempotent: scenario.sink === "upsert" && { key: ["payload:id"], values: ["payload"] },
       },
-      endpoints: { dead: sink(() => new FakePublisher(this.writeLetters)) },
+      endpoints: { dead: sink(() => new FakePublisher(this.sendLetters)) },
+      onSave: (payloads) => this.writeLetters(payloads),
       route: {
         ...scenario.route,
         exit_on_empty: draining,
-        dead_letter: scenario.deadLetter === "none" ? null : { dead: {} },
+        dead_letter: scenario.hasDeadLetter ? { dead: {} } : null,
       },
       handler: this.handler(),
     });
@@ -225,17 +228,23 @@ class Simulation {
     });
   };
 
-  /** A failing endpoint fails its first two writes. */
-  private readonly writeLetters: Send = async (batch, _, signal) => {
+  private readonly sendLetters: Send = async (batch, _, signal) => {
+    await this.writeLetters(
+      Array.from(batch, (message) => message.text()),
+      signal,
+    );
+    return undefined;
+  };
+
+  private async writeLetters(payloads: readonly string[], signal?: AbortSignal): Promise<void> {
     await this.latency(signal, 100);
-    signal.throwIfAborted();
-    if (this.scenario.deadLetter === "failing" && !this.isRepaired && this.letterWrites++ < 2) {
+    signal?.throwIfAborted();
+    if (this.scenario.lettersFail && !this.isRepaired && this.letterWrites++ < 2) {
       this.invariants.log("the dead letters fail");
       throw new Error("the disk is full");
     }
-    for (const message of batch) this.invariants.deadLettered(message.text());
-    return undefined;
-  };
+    for (const payload of payloads) this.invariants.deadLettered(payload);
+  }
 
   /** Returns the error if the step fails for this payload. */
   private attempt(step: "handler" | "sink", payload: string): Error | undefined {

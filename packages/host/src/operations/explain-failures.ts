@@ -1,6 +1,7 @@
 // Puts the failure table of docs/routes/failures.md into words for one route. Core's `decide` implements that table.
 
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
+import { letterFilePath } from "@mqb/core/unstable";
 
 /** Says what becomes of an invalid message, of one that fails transiently, and of one during an outage. */
 export function explainFailures(plan: RoutePlan): string[] {
@@ -14,7 +15,7 @@ export function explainFailures(plan: RoutePlan): string[] {
 /** Lists the messages that can fail to reach the target and are not kept anywhere. */
 export function explainLosses(plan: RoutePlan): string[] {
   const { input, output, delivery, responds } = plan;
-  const { afterNack, hasDeadLetter, onInvalid, losesAtStop } = delivery;
+  const { hasDeadLetter, onInvalid, losesAtStop } = delivery;
   const losses: string[] = [];
 
   if (losesAtStop) losses.push("Messages in flight when the process crashes, because the source does not keep them.");
@@ -23,9 +24,7 @@ export function explainLosses(plan: RoutePlan): string[] {
 
   if (!hasDeadLetter && !responds) {
     const exception = dlqSteps(output).length > 0 ? ", except those that dlq takes" : "";
-
-    if (afterNack === "lost") losses.push(`Messages that fail${exception}. Set dead_letter to keep them.`);
-    else if (onInvalid !== "fail") losses.push(`Invalid messages${exception}. Set dead_letter to keep them.`);
+    if (onInvalid === "tolerate") losses.push(`Invalid messages${exception}. Remove on_error: drop to keep them.`);
 
     if (!delivery.givesUp && (delivery.afterLastAttempt === "nack" || mayBeQueue(plan)))
       losses.push("Messages that keep failing, if the broker has a delivery limit but no dead-letter queue.");
@@ -34,11 +33,13 @@ export function explainLosses(plan: RoutePlan): string[] {
   return losses.length > 0 ? losses : ["Nothing, except messages that a step is configured to discard."];
 }
 
-function afterInvalid({ deadLetter, delivery, responds }: RoutePlan): string {
+function afterInvalid({ name, deadLetter, delivery, responds }: RoutePlan): string {
   if (deadLetter) return `becomes a dead letter in ${deadLetter.label}`;
   if (responds) return "gets an error reply";
-  if (delivery.afterNack === "lost") return "is logged and dropped";
-  if (delivery.onInvalid !== "fail") return "is logged and dropped (on_error: drop)";
+  if (delivery.onInvalid === "tolerate") return "is logged and dropped (on_error: drop)";
+
+  const continues = delivery.afterNack === "lost" || delivery.onInvalid === "drop";
+  if (continues && delivery.hasLetterFile) return `becomes a dead letter in ${letterFilePath(name)}`;
   if (delivery.afterNack === "returned") return "is rejected, and its sender gets the error";
   return "stops the route, and is not acknowledged (on_error: fail)";
 }
@@ -83,7 +84,7 @@ function withRetries(plan: RoutePlan): string[] {
 function afterAttempts(plan: RoutePlan): string | undefined {
   const { delivery } = plan;
   if (delivery.hasDeadLetter) return "it becomes a dead letter";
-  if (delivery.afterLastAttempt === "drop") return "it is logged and dropped";
+  if (delivery.afterLastAttempt === "drop") return `it becomes a dead letter in ${letterFilePath(plan.name)}`;
   if (delivery.givesUp) return "the route fails, and the message is not acknowledged";
   if (delivery.afterLastAttempt === "nack") return "it is nacked, and the source delivers it again";
   return mayBeQueue(plan) ? "it is nacked if the source is a queue, and otherwise retried" : undefined;

@@ -230,7 +230,7 @@ function drain({ options, input }: RoutePlan): string {
 function stop({ delivery }: RoutePlan, timeoutMs: number): string[] {
   let outcome = "are not acknowledged, and will be delivered again";
   if (delivery.afterNack === "returned") outcome = "fail, and their senders must retry";
-  else if (delivery.losesAtStop) outcome = delivery.hasDeadLetter ? "become dead letters" : "are lost";
+  else if (delivery.losesAtStop) outcome = "become dead letters";
 
   return [
     `At SIGTERM or Ctrl-C, the route stops reading, and messages in flight get ${timeoutMs / 1000} s to finish.`,
@@ -241,7 +241,7 @@ function stop({ delivery }: RoutePlan, timeoutMs: number): string[] {
 function reconnect({ delivery }: RoutePlan): string[] {
   let outcome = "are delivered again";
   if (delivery.afterNack === "returned") outcome = "fail, and their senders must retry";
-  else if (delivery.afterNack === "lost") outcome = delivery.hasDeadLetter ? "become dead letters" : "are lost";
+  else if (delivery.afterNack === "lost") outcome = "become dead letters";
 
   return [
     "After a connection fails, the route reopens its source and target, with a growing delay.",

@@ -103,7 +103,14 @@ export const routeSchema = z.object({
     .number()
     .optional()
     .describe("Stored dead letters that were neither replayed nor discarded. Absent if that is not known yet."),
-  drops: z.array(z.object({ code: z.string(), count: z.number(), cause: z.string() })),
+  drops: z.array(
+    z.object({
+      code: z.string(),
+      count: z.number(),
+      cause: z.string(),
+      saved: z.boolean().optional().describe("The messages are dead letters in the route's folder"),
+    }),
+  ),
   input: endpointSchema.optional(),
   output: endpointSchema.optional(),
   schedule: scheduleSchema.optional(),

@@ -23,6 +23,7 @@ import { RouteFiles } from "./route-files.ts";
 import { boundedMetadata, MAX_PAYLOAD_BYTES, REDACTION_MARGIN, type Sample } from "./tap.ts";
 import { withWrittenPaths } from "./written-paths.ts";
 
+const SAVED_HINT = "for a drain to succeed despite such messages, set dead_letter or on_error: drop";
 const FAILED_HINT = "it stays failed; remove the cause, then start the route in the console or restart mqb";
 
 interface RouteSetOptions {
@@ -355,13 +356,14 @@ export class RouteSet {
     // A target that responds, such as an HTTP server, has received the message too.
     const delivered = accepted + replied;
     const counts = { received, delivered, ...Object.fromEntries(Object.entries(others).filter(([, n]) => n > 0)) };
-    const lost = drops
-      .filter((drop) => !drop.tolerated)
-      .map((drop) => `dropped ${drop.count} messages: ${drop.cause}`)
+    const undelivered = drops.filter((drop) => !drop.tolerated);
+    const lost = undelivered
+      .map(({ count, cause, saved }) => `${saved ? "dead-lettered" : "dropped"} ${count} messages: ${cause}`)
       .join("; ");
     if (outcome === "failed") entry.failure = describeError(error);
     else if (lost) entry.failure = lost;
-    if (lost && entry.route?.plan.onError === "fail") this.losses.push(`route ${entry.configured.name}: ${lost}`);
+    if (undelivered.some((drop) => !drop.saved) && entry.route?.plan.onError === "fail")
+      this.losses.push(`route ${entry.configured.name}: ${lost}`);
     // A signal does not excuse a load that was not committed, or an output that was not flushed.
     const isUnflushed = this.stopping && codeOf(error) === coreErrors.FLUSH_FAILED.code;
     if (outcome === "failed" && (entry.route?.plan.load || isUnflushed))
@@ -372,7 +374,11 @@ export class RouteSet {
     // The route has already logged why it failed. If the process continues without it, add how to get it back.
     if (outcome === "failed" && !this.allEnded && !this.stopping) log.warn(outcome, { ...counts, hint: FAILED_HINT });
     else if (outcome === "failed" || !lost) log.info(outcome, counts);
-    else log.error(`${outcome}: ${lost}`, counts);
+    else
+      log.error(`${outcome}: ${lost}`, {
+        ...counts,
+        ...(undelivered.some((drop) => drop.saved) && { hint: SAVED_HINT }),
+      });
     this.options.onEnd();
   }
 }

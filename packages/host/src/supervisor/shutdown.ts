@@ -1,8 +1,8 @@
 import { hostErrors } from "../errors.ts";
 
 export const DEFAULT_SHUTDOWN_MS = 5000;
-/** The time after the shutdown timeout in which the endpoints must close. */
-export const CLOSE_MS = 5000;
+/** The time after the shutdown timeout in which the endpoints must close. A source may spend 20 seconds of it on dead letters. */
+export const CLOSE_MS = 25_000;
 export const DURATION_FORMAT = "a duration of up to 24 hours, such as 50s, 2m or 500ms";
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };

@@ -1,9 +1,10 @@
-import type { OpenContext, Side, StoreContext } from "@mqb/core/plugin";
+import type { InputCapabilities, OpenContext, Side, StoreContext } from "@mqb/core/plugin";
 import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
 import type { CopyDefinition, Example, LookupOverrides, RawConfig } from "./copy.ts";
 import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { EndpointIdentity, IdentityContext } from "./identity.ts";
 import type { ProbeContext, ProbeResult } from "./probe.ts";
+import type { ReplayEffect } from "./replay.ts";
 import type { TableReader } from "./table-reader.ts";
 import type { EndpointTraits } from "./traits.ts";
 
@@ -71,6 +72,12 @@ export interface EndpointCommands<C = unknown> {
    * @returns The reason instead, if this configuration does not retain its messages in one readable log or queue.
    */
   deadLetterStore?(config: C, suffix: string): RetainedLog | ConsumingQueue | string;
+  /**
+   * For an output that may replace a record by its key: how `mqb dlq replay` keeps a newer record. For `undefined`, it is
+   * `overwrites` if the sink declares `appliesChanges` or `idempotent.values`, and otherwise letters are written as usual.
+   * @param input The capabilities of the route's source.
+   */
+  replayEffect?(config: C, input: InputCapabilities): ReplayEffect | undefined;
   /**
    * Connects to the database of a raw configuration, so that `mqb verify` can compare its tables. The SQL databases do not
    * need it.
@@ -141,7 +148,12 @@ export interface MiddlewareCommands {
    * @returns `store`: its URL or path, or `undefined` if each process always has its own state. `consequence`: a clause
    * that says what happens then, such as `each process has its own limit`.
    */
-  state?(config: unknown): { readonly store?: string | undefined; readonly consequence: string };
+  state?(config: unknown): {
+    readonly store?: string | undefined;
+    readonly consequence: string;
+    /** The middleware itself derives a table's name from the route. See `StoreCommands.namesTableAfterRoute`. */
+    readonly namesTableAfterRoute?: boolean | undefined;
+  };
   /**
    * For a middleware that declares `selectsBy`: its selection in one spelling, which is part of the name of a copy's
    * position. Default: all options except secrets.
@@ -153,4 +165,9 @@ export interface MiddlewareCommands {
 export interface StoreCommands {
   /** See `EndpointCommands.probe`. Called for config fields annotated with `"x-mqb-store": true`. */
   probe?(url: string, context: Pick<StoreContext, "baseDir" | "clock">): Promise<readonly ProbeResult[]>;
+  /**
+   * Whether the state of a step goes into a table that has the route's name, with `_` for its punctuation. A configuration is
+   * then invalid if two of its routes would get the same table.
+   */
+  namesTableAfterRoute?(url: string): boolean;
 }

@@ -220,6 +220,7 @@ function rejectMisplacedHooks(options: { readonly name: string }): void {
     resumesByDefault: true,
     stateStore: true,
     deadLetterStore: true,
+    replayEffect: true,
     openTables: true,
     checkpoint: true,
     probe: true,

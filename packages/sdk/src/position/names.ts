@@ -2,9 +2,8 @@
 // route and copy start over.
 
 import { hash } from "node:crypto";
+import { routePositionName as nameOfRoute, ROUTE_PREFIX } from "@mqb/core/unstable";
 
-const ROUTE_PREFIX = "mqb-route-";
-const MAX_ROUTE_LENGTH = 64;
 const HALF_LENGTH = 16;
 const NO_SERVERS = "0".repeat(HALF_LENGTH);
 /** A replication slot has the same name with underscores. */
@@ -12,14 +11,7 @@ const COPY_NAME = /(?:^|:)((?:copy-|mqb_copy_)([\da-f]{16})([\da-f]{16}))$/;
 
 /** The name of a short route's position, such as `mqb-route-alerts` for `alerts`. It is valid as a group, a queue and a file name. */
 export function routePositionName(route: string): string {
-  const safe = route.replace(/[^\w-]/g, "_").slice(0, MAX_ROUTE_LENGTH);
-  // The digest keeps `a.b` and `a b` apart.
-  return ROUTE_PREFIX + (safe === route ? route : `${safe}-${hash("sha256", route).slice(0, 8)}`);
-}
-
-/** A route's own folder does not depend on its target, so the target can change without losing the position. */
-export function routeFolder(route: string): string {
-  return `.mqb/${routePositionName(route)}`;
+  return nameOfRoute(route);
 }
 
 /** Whether an id is that of a short route, and not of a copy or chosen by the user. */

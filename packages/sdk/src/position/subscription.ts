@@ -1,7 +1,7 @@
 import type { OpenContext } from "@mqb/core/plugin";
+import { routeFolder, routePositionName } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
 import { rethrowFormatError } from "../stored-format.ts";
-import { routeFolder, routePositionName } from "./names.ts";
 
 /** A session or queue at a broker that collects messages for a route. */
 interface Subscription {
@@ -27,39 +27,38 @@ interface Subscription {
  * @example
  * await claimSubscription(context, { holder: "queue", name: queue, broker: host, source: `topic "${topic}"`, isNew });
  *
+ * @returns Whether the route had the same subscription before, and the broker has lost it with its messages.
  * @throws `MQB_INVALID_CONFIG` if the holder still receives from another source.
  */
-export async function claimSubscription(context: OpenContext, subscription: Subscription): Promise<void> {
-  const { holder, name, source } = subscription;
+export async function claimSubscription(context: OpenContext, subscription: Subscription): Promise<boolean> {
+  const { holder, name, source, isNew } = subscription;
   const { route, log } = context;
-  if (name !== routePositionName(route)) return;
+  if (name !== routePositionName(route)) return false;
 
   const path = `${routeFolder(route)}/subscription.json`;
   const noted = await noteOnce(context, path, subscription).catch((error: unknown) => {
     rethrowFormatError(error);
     // The position is at the broker, so the route also works on a read-only file system.
     log.warn(`cannot keep ${path}; if you change what this route reads, rename the route too`, { error });
-    return source;
+    return undefined;
   });
-  if (noted === source) return;
+  if (noted === undefined || noted === source || isNew) return isNew && noted === source;
 
   const reason = `it still receives ${noted}, but the route now reads ${source}`;
   const hint = `restore the previous source to read what is queued; for the new one, rename the route or delete the ${holder} at the broker; to receive both, delete ${path}`;
   throw errors.INVALID_CONFIG({ target: `${holder} "${name}"`, reason }, { hint });
 }
 
-/** Returns the source that the holder was first used for. */
-async function noteOnce(context: OpenContext, path: string, subscription: Subscription): Promise<string> {
+/** Returns the source that was stored before, if any. A new holder replaces it. */
+async function noteOnce(context: OpenContext, path: string, subscription: Subscription): Promise<string | undefined> {
   const { holder, broker, source, isNew } = subscription;
   const key = `${holder}:${broker}`;
   const store = await context.openStore(`file:${path}`, { purpose: "checkpoint", namespace: "subscription" });
 
   try {
     const [entry] = await store.getMany([key]);
-    if (entry && !isNew) return Buffer.from(entry.value).toString();
-
-    await store.putMany([{ key, value: Buffer.from(source) }]);
-    return source;
+    if (!entry || isNew) await store.putMany([{ key, value: Buffer.from(source) }]);
+    return entry && Buffer.from(entry.value).toString();
   } finally {
     await store.close();
   }

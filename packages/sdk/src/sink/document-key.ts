@@ -177,7 +177,9 @@ export class Placement {
       throw invalid(`${option} differs between the changes of one row`, useKey);
     // The first row of a snapshot already shows that later updates cannot be applied.
     const lacksOldRow =
-      event.operation === "insert" ? routeInput?.changes && !routeInput.oldRows : event.oldRow === undefined;
+      event.operation === "insert"
+        ? routeInput?.changes && !routeInput.insertsOnly && !routeInput.oldRows
+        : event.oldRow === undefined;
     if (others.length > 0 && lacksOldRow)
       throw invalid(
         `${option} reads ${others.join(", ")}, which is not in ${keyText}, so an update or delete cannot find the old document`,

@@ -21,7 +21,8 @@ const MARK = "w:";
 interface Group {
   count: number;
   sum: number;
-  hashes: Set<number> | undefined;
+  /** The number of rows with each hash, because a table without a key can have identical rows. */
+  hashes: Map<number, number> | undefined;
 }
 
 /** By the digits of their date and time, which sort chronologically. */
@@ -49,7 +50,7 @@ interface RunningPass {
 /**
  * Implements `CursorReader.read` for a time such as `updated_at`, which an application may take before its transaction
  * begins. Such a row becomes visible behind the position, so each pass starts 30 seconds before it and delivers the
- * rows that are new or have changed. The target must upsert: if a second has too many rows to list them in the
+ * rows that are new or have changed. If a second has too many rows to list them in the
  * position, a change among them delivers all of them again.
  *
  * A row that a pass has missed is at most 30 seconds older than any value that the pass read, so the next pass finds it
@@ -198,9 +199,10 @@ function classify(pass: RunningPass, rows: PassRows, index: number, oldest: stri
   if (!delivered && second < oldest) return "new";
 
   const rowHash = hashOf(rows.batch, index);
-  const { count, sum } = add(found, second, rowHash);
+  const { count, sum, hashes } = add(found, second, rowHash);
   if (!delivered) return "new";
-  if (delivered.hashes) return delivered.hashes.has(rowHash) ? "delivered" : "new";
+  if (delivered.hashes)
+    return (hashes?.get(rowHash) ?? Infinity) <= (delivered.hashes.get(rowHash) ?? 0) ? "delivered" : "new";
   if (count > delivered.count) return "new";
 
   const isLast = count === delivered.count;
@@ -208,13 +210,17 @@ function classify(pass: RunningPass, rows: PassRows, index: number, oldest: stri
   return isLast && sum !== delivered.sum ? "changed" : "delivered";
 }
 
+function countHash(hashes: Map<number, number>, rowHash: number): Map<number, number> {
+  return hashes.set(rowHash, (hashes.get(rowHash) ?? 0) + 1);
+}
+
 function add(groups: Groups, second: string, rowHash: number): Group {
   let group = groups.get(second);
-  if (!group) groups.set(second, (group = { count: 0, sum: 0, hashes: new Set() }));
+  if (!group) groups.set(second, (group = { count: 0, sum: 0, hashes: new Map() }));
 
   group.count++;
   group.sum = (group.sum + rowHash) % HASH_RANGE;
-  group.hashes = group.count > MAX_TRACKED ? undefined : group.hashes?.add(rowHash);
+  group.hashes = group.count > MAX_TRACKED ? undefined : group.hashes && countHash(group.hashes, rowHash);
   return group;
 }
 
@@ -266,7 +272,10 @@ function format({ value, groups, floor }: Position): string {
   let capacity = MAX_LISTED;
   const newestFirst = [...groups].sort(([a], [b]) => (a < b ? 1 : -1));
   const parts = newestFirst.map(([second, { count, sum, hashes }]) => {
-    const listed = hashes && hashes.size <= capacity ? [...hashes] : [];
+    const listed =
+      hashes && count <= capacity
+        ? [...hashes].flatMap(([rowHash, rows]) => new Array<number>(rows).fill(rowHash))
+        : [];
     capacity -= listed.length;
     return [second, ...[count, sum, ...listed].map((number) => number.toString(36))].join(":");
   });
@@ -285,7 +294,7 @@ function parse(position: string): Position {
   for (const part of parts) {
     const [second = "", ...digits] = part.split(":");
     const [count = 0, sum = 0, ...hashes] = digits.map((number) => Number.parseInt(number, 36));
-    groups.set(second, { count, sum, hashes: hashes.length > 0 ? new Set(hashes) : undefined });
+    groups.set(second, { count, sum, hashes: hashes.length > 0 ? hashes.reduce(countHash, new Map()) : undefined });
   }
   return { value, groups, floor: Buffer.from(floor, "hex").toString() || undefined };
 }

@@ -1,8 +1,8 @@
 import type { Message, OpenContext } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
 
-/** A route waits this long for a source to close. */
-const WRITE_TIMEOUT_MS = 2000;
+/** A route waits this long for a closing source that saves its messages. */
+const WRITE_TIMEOUT_MS = 20_000;
 
 /** Settles the messages that a closing source has received and cannot redeliver: as dead letters, or else as counted drops. */
 export async function settleBuffered(

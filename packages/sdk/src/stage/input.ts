@@ -66,6 +66,9 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
 
     const delivery = await inner.receive(count, signal);
     if (delivery.batch.length === 0) return delivery;
+    // A read can complete after the close. The stage would then reserve state that nothing releases.
+    if (runner.closed.aborted) return EMPTY_DELIVERY;
+
     owned = context.acks.ownership?.signals?.();
     return after(runner.process(delivery.batch, max), (result) =>
       begin(delivery, withFinalRequests(delivery.batch, result, context)),

@@ -24,7 +24,7 @@ interface Entry {
 
 /** Makes the transient failures of requests final, because their senders get an error reply instead of waiting for a retry. */
 export function withFinalRequests(received: MessageBatch, result: StageResult, context: OpenContext): Portion {
-  const { accounting, deadLetters } = context;
+  const { accounting, hasDeadLetter } = context;
   const { requests } = accounting;
   if (!requests || !result.rejected?.length) return result;
 
@@ -32,7 +32,7 @@ export function withFinalRequests(received: MessageBatch, result: StageResult, c
     const { index, error, onError } = rejection;
     const id = received.id(index);
     if (!isRetryable(error) || !requests.isFinal(id, error)) return rejection;
-    return { ...rejection, verdict: accounting.decide(id, error, onError, deadLetters !== undefined) };
+    return { ...rejection, verdict: accounting.decide(id, error, onError, hasDeadLetter) };
   });
   return { ...result, rejected };
 }

@@ -7,6 +7,7 @@ import {
   NACK,
   type OpenContext,
   type Outcome,
+  reject,
 } from "@mqb/core/plugin";
 import { classify, type Verdict } from "@mqb/core/unstable";
 import type {} from "./unsafe-members.ts";
@@ -100,9 +101,7 @@ export class StagedDelivery {
 
     const { deadLetters, signal } = this.context;
     const { batch } = this.delivery;
-    const kept = rejected.filter(
-      (rejection) => rejection.index < (blocked?.index ?? batch.length) && this.needsLetter(rejection),
-    );
+    const kept = deadLetters ? this.needingLetters(rejected, blocked?.index ?? batch.length) : [];
     if (!deadLetters || kept.length === 0) return this.deliver(result);
 
     const failures = kept.map(({ index, error, attempts = 1 }) => ({
@@ -117,12 +116,22 @@ export class StagedDelivery {
       .then((outcomes) => this.deliver(result, new Map(kept.map(({ index }, at) => [index, outcomes[at]]))));
   }
 
-  private needsLetter({ index, error, onError, verdict }: FinalRejection): boolean {
-    const { accounting, deadLetters } = this.context;
-    if (!deadLetters) return false;
+  /** Selects the rejections below `end` that need a letter, up to the first one that stops the route. */
+  private needingLetters(rejected: readonly FinalRejection[], end: number): FinalRejection[] {
+    const selected: FinalRejection[] = [];
+    for (const rejection of rejected) {
+      if (rejection.index >= end) break;
 
-    const { message, route } = verdict ?? accounting.decide(this.delivery.batch.id(index), error, onError, true);
-    return message === "dead_letter" && route === "continue";
+      const { message, route, isSaved } = this.verdictOf(rejection);
+      if (isSaved || (message === "dead_letter" && route === "continue")) selected.push(rejection);
+      if (route === "fail") break;
+    }
+    return selected;
+  }
+
+  private verdictOf({ index, error, onError, verdict }: FinalRejection): Verdict {
+    const { accounting, hasDeadLetter } = this.context;
+    return verdict ?? accounting.decide(this.delivery.batch.id(index), error, onError, hasDeadLetter);
   }
 
   private deliver(result: Portion, letters?: Letters): Delivery {
@@ -186,20 +195,24 @@ export class StagedDelivery {
   }
 
   /** @throws If the message must stay at the source, and no later one may pass it. */
-  private dispositionOf({ index, error, onError, verdict }: FinalRejection, letter: Outcome | undefined): Disposition {
-    const { accounting } = this.context;
+  private dispositionOf(rejection: FinalRejection, letter: Outcome | undefined): Disposition {
+    const { index, error, onError, verdict } = rejection;
+    const { accounting, hasDeadLetter } = this.context;
     const { batch } = this.delivery;
     const location = batch.locate?.(index);
 
-    if (!letter) return accounting.reject(1, batch.id(index), error, { onError, verdict, location });
+    if (!letter || this.verdictOf(rejection).route === "fail")
+      return accounting.reject(1, batch.id(index), error, { onError, verdict, location });
     if (letter.type !== "failed") {
       accounting.settle("deadLettered", 1);
+      // A letter in the route's own folder does not replace the broker's dead-letter queue.
+      if (!hasDeadLetter) return reject(error);
       return accounting.requests?.deadLettered(batch.id(index), error) ?? ACK;
     }
 
     if (accounting.policy.afterNack === "redelivered") throw letter.error;
-    // This source would not deliver the rest of the batch again, so the route reconnects only after it.
-    this.letterError = letter.error;
+    // This source would not deliver the rest of the batch again, so the route reopens its `dead_letter` only after it.
+    if (hasDeadLetter) this.letterError = letter.error;
     return accounting.reject(1, batch.id(index), letter.error, { onError: "fail", location });
   }
 

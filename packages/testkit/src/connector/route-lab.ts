@@ -102,7 +102,7 @@ export class RouteLab {
       output: { testkit_sink: {} },
     };
     const bridge = this.bridge(fakes, clock, newSession, readOnly);
-    return bridge.route<unknown>("test", route, limit === undefined ? {} : { limit });
+    return bridge.route<unknown>("test", route, { letterFile: false, ...(limit !== undefined && { limit }) });
   }
 
   /** A route from a fake source into the tested sink. */
@@ -117,6 +117,7 @@ export class RouteLab {
         input: { testkit_source: {} },
         output: { [this.tested.endpoint]: config },
       },
+      { letterFile: false },
     );
   }
 

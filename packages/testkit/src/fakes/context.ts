@@ -84,9 +84,9 @@ export function fakeContext<C extends Clock = FakeClock, L extends Logger = Reco
     session: new Session(),
     closing: () => undefined,
     hasDeadLetter: overrides.deadLetters !== undefined,
-    reportDropped(id, error) {
-      context.accounting.receive(1);
-      context.accounting.drop(1, id, error);
+    reportDropped(id, error, count = 1) {
+      context.accounting.receive(count);
+      context.accounting.drop(count, id, error);
     },
     handlerWrappers: new Map(),
     slowStep: () => UNPACED,

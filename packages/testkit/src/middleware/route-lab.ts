@@ -45,16 +45,20 @@ export class RouteLab {
     });
     const raw = typeof tested.config === "function" ? (tested.config as (side: Side) => unknown)(side) : tested.config;
     const middlewares = [{ [tested.middleware]: raw ?? {} }];
-    this.route = bridge.route<unknown>("test", {
-      input: { testkit_source: {}, ...(side === "input" && { middlewares }) },
-      output: { testkit_sink: {}, ...(side === "output" && { middlewares }) },
-      concurrency,
-      batch_size: BATCH,
-      exit_on_empty: true,
-      // Fake time must not expire this timeout while startup performs real I/O.
-      startup_timeout_ms: 24 * 60 * 60 * 1000,
-      allow_fault_injection: allowFaultInjection,
-    });
+    this.route = bridge.route<unknown>(
+      "test",
+      {
+        input: { testkit_source: {}, ...(side === "input" && { middlewares }) },
+        output: { testkit_sink: {}, ...(side === "output" && { middlewares }) },
+        concurrency,
+        batch_size: BATCH,
+        exit_on_empty: true,
+        // Fake time must not expire this timeout while startup performs real I/O.
+        startup_timeout_ms: 24 * 60 * 60 * 1000,
+        allow_fault_injection: allowFaultInjection,
+      },
+      { letterFile: false },
+    );
   }
 
   /** Starts in real time, because opening may need I/O and is subject to a timeout. */

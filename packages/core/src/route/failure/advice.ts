@@ -2,6 +2,7 @@
 
 import type { RoutePlan } from "../../config/check-route.ts";
 import { formatPath, type Path } from "../../config/path.ts";
+import { letterFilePath } from "../../config/route-folder.ts";
 import { withDescendants } from "../../config/stored-positions.ts";
 import { chain } from "../../errors/chain.ts";
 import { coreErrors } from "../../errors/errors.ts";
@@ -96,9 +97,11 @@ export class Advice {
     const { advances, listener, isPipe } = input.input;
 
     if (delivery.afterNack === "lost") {
-      const outcome = deadLetter ? "sent to the dead letters" : "dropped";
+      const outcome = deadLetter || delivery.hasLetterFile ? "sent to the dead letters" : "dropped";
       return `${subject} ${outcome}, because the source cannot deliver ${pronoun} again.`;
     }
+    if (delivery.losesAtStop && delivery.hasLetterFile && isOneMessage)
+      return `The message was saved in ${letterFilePath(this.plan.name)}, because the source does not keep it.`;
     if (!advances && !listener && !isPipe) return "The source has no checkpoint, so the next run starts over.";
     if (delivery.losesAtStop) return `${subject} not saved: the source does not keep ${pronoun} for the next run.`;
     if (listener) return `${subject} answered with an error, so the sender has to send ${pronoun} again.`;

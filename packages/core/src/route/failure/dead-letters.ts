@@ -13,8 +13,16 @@ import { nameMessages } from "./advice.ts";
 import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
 
 const WARNING_INTERVAL_MS = 10_000;
-const MAX_RECENT_LETTERS = 10_000;
-const RECENT_LETTERS = sessionKey<Set<string>>("recent dead letters");
+/** A letter has up to two keys. */
+const MAX_RECENT_KEYS = 20_000;
+/** By key, the writer that has last seen the message. */
+const RECENT_LETTERS = sessionKey<Map<string, symbol>>("recent dead letters");
+
+type Context = Pick<
+  OpenContext,
+  "route" | "path" | "clock" | "log" | "session" | "redact" | "progressAt" | "routeInput"
+>;
+type Sink = Pick<Publisher, "send">;
 
 export interface DeadLetterOptions {
   /** The endpoint stores only payloads, so each letter becomes a JSON object. See `toLetterRecord`. */
@@ -27,6 +35,10 @@ export interface DeadLetterOptions {
   readonly output?: () => string;
   /** Returns the error of a message whose letter was not written. Default: a `connection` error. */
   readonly notWritten?: (original: unknown, cause: unknown) => unknown;
+  /** Called with each message that has got a new letter. */
+  readonly onSaved?: (failure: FailedMessage) => void;
+  /** For the log: where the letters are, and what to do about them. */
+  readonly file?: { readonly path: string; readonly hint: string };
 }
 
 /** The failures of one step since its last warning. */
@@ -38,30 +50,27 @@ interface Unreported {
 }
 
 /**
- * Writes the dead letters of a route's `dead_letter` and of the `dlq` middleware.
+ * Writes the dead letters of a route's `dead_letter` or letter file, and of the `dlq` middleware.
  *
  * It remembers the most recent letters across reconnects, because a source redelivers their messages if the ack was lost or an
  * earlier message was nacked. Writes are serialized, because the endpoint may not support concurrent sends.
  */
 export class DeadLetterWriter implements DeadLetters {
-  private readonly publisher: Publisher;
-  private readonly context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "progressAt">;
+  private readonly publisher: Sink;
+  private readonly context: Context;
   private readonly options: DeadLetterOptions;
   private readonly redact: (text: string) => string;
-  private readonly recent: Set<string>;
+  private readonly recent: Map<string, symbol>;
+  private readonly self = Symbol();
   private readonly unreported = new Map<RouteStep, Unreported>();
   private lastWrite: Promise<unknown> = Promise.resolve();
 
-  constructor(
-    publisher: Publisher,
-    context: Pick<OpenContext, "route" | "path" | "clock" | "log" | "session" | "redact" | "progressAt">,
-    options: DeadLetterOptions,
-  ) {
+  constructor(publisher: Sink, context: Context, options: DeadLetterOptions) {
     this.publisher = publisher;
     this.context = context;
     this.options = options;
     this.redact = context.redact ?? maskSecrets;
-    this.recent = context.session.ensure(RECENT_LETTERS, () => new Set());
+    this.recent = context.session.ensure(RECENT_LETTERS, () => new Map());
   }
 
   /** Whether the message already has a letter, so that `write` would skip it. */
@@ -76,10 +85,11 @@ export class DeadLetterWriter implements DeadLetters {
     at = this.context.path,
   ): Promise<readonly Outcome[]> {
     const written = this.lastWrite.then(async () => {
-      const fresh = failures.filter(({ message }) => !this.has(message));
+      const fresh = failures.filter((failure) => !this.isRepeat(failure));
       const outcomes = fresh.length > 0 ? await this.send(step, at, fresh, signal) : undefined;
       const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
       const saved = fresh.filter((failure) => results.get(failure)?.type === "dead_lettered");
+      for (const failure of saved) this.options.onSaved?.(failure);
       this.report(step, saved);
       return failures.map(
         (failure) => results.get(failure) ?? { type: "dead_lettered" as const, error: failure.error },
@@ -89,9 +99,39 @@ export class DeadLetterWriter implements DeadLetters {
     return written;
   }
 
+  /** Forgets which messages have a letter, so that they get one again. Call it if accepted letters may not be durable. */
+  forget(): void {
+    this.recent.clear();
+  }
+
   /** Logs the failures that the rate limit has held back. Call it before the endpoint closes. */
   flushLog(): void {
     for (const [step, unreported] of this.unreported) this.warn(step, unreported);
+  }
+
+  /**
+   * Whether a message already has a letter. One that gets a new id at each read, like the line of a file, is recognized by its
+   * location, and only once per reconnect: a replaced file reuses locations, and its lines need their own letters.
+   */
+  private isRepeat(failure: FailedMessage): boolean {
+    if (this.has(failure.message)) return true;
+
+    const key = this.locationKey(failure);
+    const writer = key === undefined ? undefined : this.recent.get(key);
+    if (key === undefined || writer === undefined || writer === this.self) return false;
+    this.remember(key);
+    return true;
+  }
+
+  private locationKey({ message, location }: FailedMessage): string | undefined {
+    const { positions = "none", volatile = [] } = this.context.routeInput ?? {};
+    const isLocated = location !== undefined && positions !== "none" && volatile.includes("id");
+    return isLocated ? redeliveryKey(message, location) : undefined;
+  }
+
+  private remember(key: string): void {
+    this.recent.set(key, this.self);
+    if (this.recent.size > MAX_RECENT_KEYS) this.recent.delete(this.recent.keys().next().value!);
   }
 
   /** Never rejects. */
@@ -128,7 +168,8 @@ export class DeadLetterWriter implements DeadLetters {
     return outcomes;
   }
 
-  private settle({ message, error }: FailedMessage, outcome: Outcome | undefined): Outcome {
+  private settle(failure: FailedMessage, outcome: Outcome | undefined): Outcome {
+    const { message, error } = failure;
     const { allowsDiscarding, notWritten } = this.options;
     const isDiscarded = outcome?.type === "filtered" || outcome?.type === "deduplicated";
     if (outcome?.type === "failed" || (isDiscarded && !allowsDiscarding)) {
@@ -137,8 +178,9 @@ export class DeadLetterWriter implements DeadLetters {
       return failed(coreErrors.DEAD_LETTER_FAILED({}, { cause }));
     }
 
-    this.recent.add(redeliveryKey(message));
-    if (this.recent.size > MAX_RECENT_LETTERS) this.recent.delete(this.recent.values().next().value!);
+    this.remember(redeliveryKey(message));
+    const key = this.locationKey(failure);
+    if (key !== undefined) this.remember(key);
     return { type: "dead_lettered", error };
   }
 
@@ -161,13 +203,15 @@ export class DeadLetterWriter implements DeadLetters {
     const fields: Record<string, string> = {};
     const stack = step === "handler" ? applicationStack(first.error) : undefined;
     const code = codeOf(first.error);
+    const { file } = this.options;
+    if (file) fields["hint"] = file.hint;
     if (code) fields["code"] = code;
     if (stack) fields["stack"] = this.redact(stack);
 
     const subject = nameMessages(first.location ?? "a message", count);
     // The others may have failed for other reasons.
     const cause = `${count > 1 ? "; the first failed with" : ""}: ${describeError(first.error)}`;
-    log.warn(this.redact(`sent ${subject} to the dead letters${cause}`), fields);
+    log.warn(this.redact(`sent ${subject} to the dead letters${file ? ` in ${file.path}` : ""}${cause}`), fields);
   }
 }
 

@@ -8,6 +8,7 @@
 // 1. A queue gets a message back with a nack. A log or an ordered route retries it in place. Other sources would lose it.
 // 2. A message answers only for itself, so `TaskList` halves a group that has failed together.
 // 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
+// 4. Without dead_letter, a message that its verdict would lose is first saved in the route's letter file.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
@@ -48,7 +49,7 @@ export interface Failure extends FailureCircumstances {
   readonly isThrottled?: boolean;
   /** The shortest delay before the next attempt, in milliseconds. */
   readonly retryAfterMs?: number;
-  /** For a skipped message: the route is stopping, instead of reconnecting or failing. */
+  /** For a skipped message: the route is stopping or failing, instead of reconnecting. */
   readonly isStop?: boolean;
   /** The message is an invalid change event, which only an explicit `on_error: drop` may discard. */
   readonly isUnexpectedChange?: boolean;
@@ -86,6 +87,19 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
 
 /** Decides what becomes of a failed message and of its route. It is pure: it reads no clock, and neither logs nor counts. */
 export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_FAILURE): Verdict {
+  const verdict = verdictFor(policy, failure, history);
+  return policy.hasLetterFile && wouldLose(policy, failure, verdict) ? { ...verdict, isSaved: true } : verdict; // Rule 4.
+}
+
+/** Whether the message would be gone, although the configuration does not ask for that and no sender learns of it. */
+function wouldLose({ losesAtStop }: FailurePolicy, { hasCaller, isStop }: Failure, verdict: Verdict): boolean {
+  const { message, route, isTolerated, sendsErrorReply } = verdict;
+  if (isTolerated || sendsErrorReply || hasCaller) return false;
+  if (message === "nack") return losesAtStop && (route === "fail" || isStop === true);
+  return message === "reject" || message === "drop";
+}
+
+function verdictFor(policy: FailurePolicy, failure: Failure, history: History): Verdict {
   switch (failure.class) {
     case "invalid":
       return afterInvalid(policy, failure);
@@ -153,7 +167,7 @@ function retry(failure: Failure, failures: number): Verdict {
   return { message: "retry", route: "continue", delayMs: backoffMs(failure, failures) };
 }
 
-/** Nacks a message. If its source cannot redeliver it, it becomes a dead letter, or else a counted drop. */
+/** Nacks a message. If its source cannot redeliver it, it goes to `dead_letter`, or else rule 4 applies. */
 function giveBack({ afterNack, hasDeadLetter }: FailurePolicy, route: Verdict["route"]): Verdict {
   if (afterNack !== "lost") return { message: "nack", route };
   return { message: hasDeadLetter ? "dead_letter" : "drop", route };
@@ -164,7 +178,8 @@ function applyOnError(policy: FailurePolicy, failure: Failure): Verdict {
   const onError = onErrorOf(policy, failure);
   const { hasRequester: sendsErrorReply } = failure;
 
-  if (onError !== "fail" || policy.afterNack === "lost")
+  const stoppingLoses = policy.afterNack === "lost" || (policy.limitsDeliveries && policy.hasLetterFile);
+  if (onError !== "fail" || stoppingLoses)
     return { message: "reject", route: "continue", isTolerated: onError === "tolerate", sendsErrorReply };
   if (sendsErrorReply || policy.afterNack === "returned")
     return { message: "return", route: "continue", sendsErrorReply };

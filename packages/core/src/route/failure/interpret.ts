@@ -68,14 +68,15 @@ export function endingError(advice: Advice | undefined, step: RouteStep, record:
 
 /** Decides about a message whose dead letter could not be written. */
 export function verdictAfterDeadLetter(policy: FailurePolicy, step: RouteStep, error: unknown): Verdict {
-  return decide({ ...policy, hasDeadLetter: false }, failureOf(error, step));
+  return decide({ ...policy, hasDeadLetter: false, hasLetterFile: false }, failureOf(error, step));
 }
 
 /**
  * Decides about the messages that a batch leaves unfinished, without a failure of their own.
  * @param ending Set if another message of the batch has ended the connection.
- * @param isStop The route is stopping, instead of reconnecting or failing.
+ * @param isStopping The route was told to stop.
  */
-export function verdictForUnfinished(policy: FailurePolicy, ending: Ending | undefined, isStop: boolean): Verdict {
+export function verdictForUnfinished(policy: FailurePolicy, ending: Ending | undefined, isStopping: boolean): Verdict {
+  const isStop = isStopping || ending?.route === "fail";
   return decide(policy, { class: ending?.route === "end" ? "end" : "skipped", step: "output", isStop });
 }

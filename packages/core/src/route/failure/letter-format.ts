@@ -104,21 +104,26 @@ export function progressOf(metadata: Metadata): Progress | undefined {
   return passed && { passed, awaitsHandler: metadata.has(DEAD_LETTER.awaits) };
 }
 
+/** Returns a message with its id and metadata as one line of JSON, in the `normal` format of files. */
+export function toEnvelope({ id, metadata, payload }: Message): string {
+  const bytes = Buffer.from(payload);
+  const body = isUtf8(bytes) ? { payload: bytes.toString() } : { payload_base64: bytes.toString("base64") };
+  return JSON.stringify({ message_id: id, metadata: Object.fromEntries(metadata), ...body });
+}
+
 /**
  * Returns a dead letter as a JSON object of strings, which a table can store. The field `letter` has the whole message, and
  * the others repeat its failure for queries. The result has a new id, because a message can fail more than once.
  */
 export function toLetterRecord(letter: Message): Message {
-  const { id, metadata } = letter;
-  const bytes = Buffer.from(letter.payload);
-  const payload = isUtf8(bytes) ? { payload: bytes.toString() } : { payload_base64: bytes.toString("base64") };
+  const { metadata } = letter;
   const time = metadata.get(DEAD_LETTER.time);
   const record = {
     route: metadata.get(DEAD_LETTER.route),
     failed_at: time && new Date(Number(time)).toISOString(),
     // PostgreSQL stores neither NUL nor a lone surrogate. In `letter`, both are escaped.
     error: metadata.get(DEAD_LETTER.error)?.replace(/[\0\p{Surrogate}]/gu, "\uFFFD"),
-    letter: JSON.stringify({ message_id: id, metadata: Object.fromEntries(metadata), ...payload }),
+    letter: toEnvelope(letter),
   };
   return new Message(JSON.stringify(record));
 }
@@ -139,12 +144,13 @@ export function fromLetterRecord(record: Message): Message | undefined {
 /**
  * Identifies a message across redeliveries by its payload and its source position, or else its id. A dead letter that is
  * read as input has a different key, because it carries the time of its failure.
+ * @param name Replaces the id, for a source that gives a message a new one at each read.
  */
-export function redeliveryKey(message: Message): string {
+export function redeliveryKey(message: Message, name = message.id): string {
   const { metadata } = message;
   const position = positionOf(metadata);
   const isUnique = position.some(([name]) => UNIQUE_KEYS.test(name));
-  const identity = `${isUnique ? "" : message.id} ${JSON.stringify(position.sort())}`;
+  const identity = `${isUnique ? "" : name} ${JSON.stringify(position.sort())}`;
   const payload = createHash("sha1").update(message.payload).digest("base64");
   return `${identity} ${metadata.get(DEAD_LETTER.time) ?? ""} ${payload}`;
 }

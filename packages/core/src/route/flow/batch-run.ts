@@ -389,7 +389,7 @@ export class BatchRun {
 
     for (const [at, task] of selected.entries()) {
       const outcome = outcomes[at]!;
-      if (isSuccess(outcome)) tasks.finish(task, outcome);
+      if (isSuccess(outcome)) tasks.recordLetter(task, outcome);
       else tasks.carryOut(task, outcome.error, verdictAfterDeadLetter(policy, step, outcome.error));
     }
   }

@@ -19,6 +19,8 @@ const DETACH_SHARE = 0.25;
 /** Nacked batches without progress after which a route is unhealthy. */
 const UNHEALTHY_ATTEMPTS = 3;
 
+type Stored = Promise<StoreFailure | undefined>;
+
 /** A delivery between its last send and its commit. It does not reference the `Receipt`, so that a detached batch is freed. */
 interface PendingCommit extends Pick<Receipt, "sequence" | "tracked"> {
   /** Once it is detached, it has only `commit`. */
@@ -56,8 +58,7 @@ export class Committer {
   /** Counts and acknowledges finished messages while others of their delivery are slow or being retried. */
   async settlePart(receipt: Receipt, indices: readonly number[], outcomes: readonly FinalOutcome[]): Promise<void> {
     const { accounting, gate, health, inFlight, phase } = this.context;
-    // With deferred acks, the messages are not durable yet.
-    if (gate) return;
+    if (gate && !(await gate.completeIfBrief())) return;
 
     const partial = this.partials.get(receipt) ?? new PartialResult(receipt.delivery.batch, accounting);
     this.partials.set(receipt, partial);
@@ -91,15 +92,27 @@ export class Committer {
     if (stored) this.hold(pending, receipt);
     else this.countDelivered(pending);
 
-    void this.commitWhenReady(pending, stored);
+    void this.commitWhenReady(pending, stored, this.waitsForEarlier(delivery));
+  }
+
+  /**
+   * Whether to commit a delivery only after the earlier ones. Without `commitPart`, an earlier batch can hold a written message
+   * that is not acked. If that is redelivered without the newer message of its key, it overwrites the newer one.
+   */
+  private waitsForEarlier({ batch, commitPart }: Delivery): boolean {
+    const { injector, plan, policy } = this.context;
+    if (policy.commitsInOrder) return true;
+
+    const isOrderedQueue = plan.order.scope !== "none" && policy.afterNack === "redelivered";
+    return isOrderedQueue && !commitPart && batch.length > 0 && !injector?.isInjected(batch);
   }
 
   /** Waits until the delivery is durable and next in order, and commits it unless that has become unsafe. Never rejects. */
-  private async commitWhenReady(pending: PendingCommit, stored: Promise<StoreFailure | undefined> | undefined) {
-    const { health, inFlight, phase, policy } = this.context;
+  private async commitWhenReady(pending: PendingCommit, stored: Stored | undefined, waitsForEarlier: boolean) {
+    const { health, inFlight, phase } = this.context;
     const isStored = !stored || (await this.untilStored(pending, stored));
 
-    const queued = policy.commitsInOrder ? this.order.enter(pending.sequence) : undefined;
+    const queued = waitsForEarlier ? this.order.enter(pending.sequence) : undefined;
     if (queued) {
       const mayAckEarly = isStored && !pending.result?.nacked && pending.delivery.commitPart !== undefined;
       if (mayAckEarly) await this.ackWhileQueued(pending, queued);
@@ -113,7 +126,7 @@ export class Committer {
       this.failCommit(error);
     }
 
-    if (policy.commitsInOrder) this.order.leave(pending.sequence);
+    this.order.leave(pending.sequence);
     inFlight.remove(pending.messages, pending.bytes);
     health.batchSettled();
     phase.finishIfSettled();
@@ -220,12 +233,14 @@ export class Committer {
 
   /** Keeps a delivery whose messages are not durable. When memory runs short, it lets the source forget the payloads. */
   private hold(pending: PendingCommit, { delivery, sourceBytes }: Receipt): void {
-    const { gate, inFlight, phase, plan } = this.context;
+    const { gate, inFlight, injector, phase, plan, policy } = this.context;
     const { result } = pending;
 
     const retained = Math.max(sourceBytes, retainedBytes(delivery.batch));
     const isMemoryShort = inFlight.bytes + retained > plan.options.maxInFlightBytes * DETACH_SHARE;
-    const detachedCommit = isMemoryShort && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
+    // A file has the bytes already. Keeping the source's buffers until its sync would make every read allocate.
+    const recycles = gate?.isBrief && policy.recyclesBuffers && !result?.hadFailures;
+    const detachedCommit = (isMemoryShort || recycles) && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
     if (detachedCommit) pending.delivery = { commit: detachedCommit };
 
     const bytes = HELD_BATCH_BYTES + (detachedCommit ? 0 : retained);
@@ -234,11 +249,12 @@ export class Committer {
 
     // Ask the sink to store its messages now if a stop, a redelivery or a requester is waiting for this commit.
     const hasReplies = result !== undefined && result.delivered > result.accepted;
-    if (phase.isEnding || result?.nacked || hasReplies) gate?.demand();
+    if (phase.isEnding || result?.nacked || hasReplies || injector?.isInjected(delivery.batch)) gate?.demand();
+    if (detachedCommit && recycles) delivery.unsafeRecycle?.();
   }
 
   /** Resolves with `false`, and ends the connection, if the sink has lost the messages. */
-  private async untilStored(pending: PendingCommit, stored: Promise<StoreFailure | undefined>): Promise<boolean> {
+  private async untilStored(pending: PendingCommit, stored: Stored): Promise<boolean> {
     const { inFlight, phase } = this.context;
     const failure = await stored;
     inFlight.endHolding();

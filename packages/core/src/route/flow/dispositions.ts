@@ -50,7 +50,8 @@ export function settleOutcomes(
     if (sendsErrorReply) return accounting.failRequest(1, batch.id(index), error, verdict);
     if (message === "return") return accounting.reject(1, batch.id(index), error, { verdict });
 
-    if (message === "nack") {
+    if (verdict.isSaved) counts.deadLettered += 1;
+    else if (message === "nack") {
       counts.nacked += 1;
       firstError ??= error;
       if (route === "continue" && error !== undefined) toLog ??= { index, error };

@@ -165,7 +165,7 @@ export class Reader {
   private demandDeferredAcks(): void {
     const { gate, log } = this.context;
     gate?.demand();
-    if (this.hasLoggedMemoryLimit) return;
+    if (this.hasLoggedMemoryLimit || gate?.isBrief) return;
 
     this.hasLoggedMemoryLimit = true;
     log.info(

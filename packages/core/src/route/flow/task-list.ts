@@ -174,7 +174,7 @@ export class TaskList {
 
   /** Carries out a verdict, except for what must wait: `BatchRun` retries a message and writes its dead letter. */
   carryOut(task: Task, error: unknown, verdict: Verdict): void {
-    const { message, route } = verdict;
+    const { message, route, isSaved } = verdict;
     task.error = error;
     task.verdict = verdict;
 
@@ -186,13 +186,21 @@ export class TaskList {
 
     const outcome = { type: "failed", error, verdict } as const;
     if (message === "retry") return;
-    if (message === "dead_letter") task.state = "letter";
+    if (message === "dead_letter" || isSaved) task.state = "letter";
     else if (route !== "continue") this.returnToSource(task, outcome);
     else if (!verdict.delayMs) this.finish(task, outcome);
     else {
       task.state = "nack";
       task.outcome = outcome;
     }
+  }
+
+  /** Finishes a task whose letter is written. After one in the letter file, the source still gets its reject or nack. */
+  recordLetter(task: Task, outcome: Success): void {
+    const { error, verdict } = task;
+    if (!verdict?.isSaved) this.finish(task, outcome);
+    else if (verdict.route === "continue") this.finish(task, { type: "failed", error, verdict });
+    else this.returnToSource(task, { type: "failed", error, verdict });
   }
 
   /** Starts nothing from `index` on. A failure of the route outranks other endings, which may be its consequences. */
@@ -203,20 +211,24 @@ export class TaskList {
 
   /** Gives up on the unfinished messages. None gets the error of another, which could make a source discard it. */
   abandonUnfinished(): void {
-    const { policy, stopping } = this.context;
+    const { accounting, policy, stopping } = this.context;
     const verdict = verdictForUnfinished(policy, this.ending, stopping.aborted);
 
     for (const task of this.unfinished) {
-      if (verdict.message === "nack") {
+      // Its own verdict only waits for the letter.
+      if (task.state === "letter" && task.verdict?.isSaved && policy.losesAtStop) continue;
+
+      if (verdict.message === "nack" && !verdict.isSaved) {
         task.failure?.abandoned();
         this.returnToSource(task, { type: "failed", error: undefined, verdict });
         continue;
       }
 
-      // The source cannot deliver it again, so it becomes a dead letter or a counted drop.
+      // The source cannot deliver it again, so it becomes a dead letter, unless its sender gets an error reply.
       const error = coreErrors.NOT_DELIVERED({}, task.error === undefined ? {} : { cause: task.error });
-      if (verdict.message === "dead_letter") this.carryOut(task, error, verdict);
-      else this.returnToSource(task, { type: "failed", error, verdict });
+      const isSaved = verdict.isSaved === true && !accounting.requests?.isFinal(this.batch.id(task.index), error);
+      if (verdict.message === "dead_letter" || isSaved) this.carryOut(task, error, verdict);
+      else this.returnToSource(task, { type: "failed", error, verdict: { ...verdict, isSaved } });
     }
   }
 

@@ -2,16 +2,29 @@ import type { OpenScope } from "../../bridge/scope.ts";
 import type { Disposition } from "../../contract/disposition.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";
 import type { DeadLetters, FailedMessage } from "../../contract/failures.ts";
+import { type Session, sessionKey } from "../../contract/session.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import type { MessageBatch } from "../../message/batch.ts";
+import type { Message } from "../../message/message.ts";
 
 type Dispositions = readonly (Disposition | undefined)[];
 
+const AWAITING_REDELIVERY = sessionKey<AsyncDisposable>("messages that await their redelivery");
+
 /**
- * Wraps a source that cannot redeliver. When it closes, its unsettled messages become dead letters. These are the messages that
- * no verdict has reached: those that an input middleware holds, a hanging send has, or a sink has not made durable.
+ * Wraps a source that keeps nothing beyond the end of its route. When it closes, its unsettled messages become dead letters, unless
+ * it delivers them again after a reconnect. These are the messages that no verdict has reached: those that an input middleware
+ * holds, a hanging send has, or a sink has not made durable.
  */
-export function withUnsettledLetters(source: Consumer, deadLetters: DeadLetters, scope: OpenScope): Consumer {
+export function withUnsettledLetters(
+  source: Consumer,
+  deadLetters: DeadLetters,
+  scope: OpenScope,
+  session: Session,
+): Consumer {
+  session.delete(AWAITING_REDELIVERY);
+  const { accounting } = scope;
+  const redelivers = accounting.policy.afterNack !== "lost";
   const open = new Map<MessageBatch, Dispositions>();
 
   function track(delivery: Delivery): Delivery {
@@ -24,28 +37,52 @@ export function withUnsettledLetters(source: Consumer, deadLetters: DeadLetters,
       await delivery.commitPart?.(dispositions);
     };
     const commit: Delivery["commit"] = (dispositions) => {
-      if (dispositions?.some(isUnsettled)) open.set(batch, dispositions);
+      const isRedelivered = redelivers && !accounting.isClosing;
+      if (!isRedelivered && dispositions?.some(redelivers ? isReturned : isUnsettled)) open.set(batch, dispositions);
       else open.delete(batch);
       return delivery.commit(dispositions);
     };
-    return { batch, commit, commitPart };
+    return {
+      batch,
+      commit,
+      commitPart: redelivers && !delivery.commitPart ? undefined : commitPart,
+      unsafeRecycle: () => (open.has(batch) ? undefined : delivery.unsafeRecycle?.()),
+      unsafeDetach: () => {
+        const ack = delivery.unsafeDetach?.();
+        if (ack) open.delete(batch);
+        return ack;
+      },
+    };
+  }
+
+  function take(isWanted: (disposition: Disposition | undefined) => boolean): FailedMessage[] {
+    const error = coreErrors.NOT_DELIVERED({});
+    // The letter file does not take a request, because its sender gets an error reply.
+    const isAnswered = ({ id }: Message) => accounting.policy.hasLetterFile && scope.requests?.isFinal(id, error);
+    const letters = [...open]
+      .flatMap(([batch, dispositions]) => Array.from(batch).filter((_, index) => isWanted(dispositions[index])))
+      .filter((message) => !isAnswered(message))
+      .map((message) => ({ message: message.detach(), error, attempts: 0, location: undefined }));
+    open.clear();
+    return letters;
   }
 
   async function close(): Promise<void> {
-    const error = coreErrors.NOT_DELIVERED({});
-    const letters = [...open].flatMap(([batch, dispositions]) =>
-      Array.from(batch).flatMap((message, index): FailedMessage[] =>
-        isUnsettled(dispositions[index]) ? [{ message, error, attempts: 0, location: batch.locate?.(index) }] : [],
-      ),
-    );
-    open.clear();
+    const isKept = redelivers && scope.closing()?.reason === "reconnect";
+    const letters = take(isKept ? isReturned : isUnsettled);
 
-    if (letters.length > 0) {
+    if (letters.length > 0 && isKept) {
+      // The session saves them if the route ends before the source opens again.
+      const save = async () => void (await deadLetters.write("input", letters, new AbortController().signal));
+      session.set(AWAITING_REDELIVERY, { [Symbol.asyncDispose]: save });
+    } else if (letters.length > 0) {
       const outcomes = await deadLetters.write("input", letters, scope.signal);
       // Count all messages in flight, not the dead letters, because middlewares may have split or merged them.
-      const { accounting } = scope;
-      if (outcomes.every(({ type }) => type !== "failed"))
+      if (outcomes.every(({ type }) => type !== "failed")) {
         accounting.settle("deadLettered", accounting.get("inFlight"));
+        // An aborted batch that is still writing its own letters must not count them again.
+        accounting.close(redelivers);
+      }
     }
     await source.close();
   }
@@ -58,4 +95,8 @@ export function withUnsettledLetters(source: Consumer, deadLetters: DeadLetters,
 /** Whether no verdict has reached a message. A nack without an error returns one that was not attempted. */
 function isUnsettled(disposition: Disposition | undefined): boolean {
   return disposition === undefined || (disposition.type === "nack" && disposition.error === undefined);
+}
+
+function isReturned(disposition: Disposition | undefined): boolean {
+  return disposition === undefined || disposition.type === "nack";
 }

@@ -24,6 +24,8 @@ export interface StoreFailure {
  * Invariant: a demand covers the batches that were received before it, so the sinks are told only after those were sent.
  */
 export class AckGate implements DeferredAcks {
+  /** The sinks only wait for a sync, so a demand does not make their files smaller. */
+  readonly isBrief: boolean;
   private readonly clock: Clock;
   private readonly limits: { readonly idleMs?: number; readonly maxMs?: number };
   private readonly pending = new Map<Promise<void>, Promise<void>>();
@@ -38,9 +40,14 @@ export class AckGate implements DeferredAcks {
   private cancelIdle: (() => void) | undefined;
   private cancelMax: (() => void) | undefined;
 
-  constructor(clock: Clock, route: { readonly listener: boolean; readonly draining: boolean }) {
+  constructor(clock: Clock, route: Readonly<Record<"listener" | "draining" | "isBrief", boolean>>) {
+    this.isBrief = route.isBrief;
     this.clock = clock;
     this.limits = route.listener ? LISTENER : { ...(route.draining && { idleMs: DRAIN_IDLE_MS }) };
+  }
+
+  get hasFailed(): boolean {
+    return this.failure !== undefined;
   }
 
   until(durable: Promise<void>): void {
@@ -116,6 +123,18 @@ export class AckGate implements DeferredAcks {
     this.notify();
     const failure = await stored;
     if (failure) throw failure.error;
+  }
+
+  /**
+   * Stores what was sent so far if that takes only a sync, and returns whether it is durable.
+   * A failed sync is reported by the commit of its batch.
+   */
+  async completeIfBrief(): Promise<boolean> {
+    if (!this.isBrief) return false;
+
+    const stored = this.stored();
+    this.notify();
+    return (await stored) === undefined;
   }
 
   cancelTimers(): void {

@@ -59,7 +59,7 @@ export function retainedBytes(batch: Pick<MessageBatch, "byteLength" | "length">
 }
 
 /** The options of {@link Accounting.reject}. */
-export interface RejectOptions extends Omit<DropOptions, "tolerated" | "isLost" | "failure"> {
+export interface RejectOptions extends Omit<DropOptions, "tolerated" | "saved" | "isLost" | "failure"> {
   /** The component's own `on_error`. Default: the route's policy. */
   readonly onError?: OnError | undefined;
   /** The result of `Accounting.decide` or `FailingMessage.failed`, if the caller has one. Not `retry` or `dead_letter`. */
@@ -83,6 +83,8 @@ const STANDALONE_POLICY: FailurePolicy = {
   retries: false,
   maxAttempts: 1,
   hasDeadLetter: false,
+  hasLetterFile: false,
+  limitsDeliveries: false,
   afterLastAttempt: "nack",
   onInvalid: "drop",
   givesUp: false,
@@ -105,7 +107,7 @@ export class Accounting {
   readonly drops: Drops | undefined;
   /** `undefined` outside a route. */
   readonly advice: Advice | undefined;
-  readonly policy: FailurePolicy;
+  private ownPolicy: FailurePolicy | undefined;
   /** Set if a failure on the route can lead to an error reply. */
   readonly requests: Requests | undefined;
   /** How many of the `rejected` messages are requests that got an error reply. */
@@ -119,9 +121,19 @@ export class Accounting {
     this.parent = parent;
     this.drops = drops ?? parent?.drops;
     this.advice = advice ?? parent?.advice;
-    this.policy = policy ?? parent?.policy ?? STANDALONE_POLICY;
+    this.ownPolicy = policy;
     this.requests = requests ?? parent?.requests;
     this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
+  }
+
+  get policy(): FailurePolicy {
+    return this.ownPolicy ?? this.parent?.policy ?? STANDALONE_POLICY;
+  }
+
+  /** Called if the source turns out to limit deliveries. See `FailurePolicy.limitsDeliveries`. */
+  limitDeliveries(): void {
+    if (this.parent) this.parent.limitDeliveries();
+    else this.ownPolicy = { ...this.policy, limitsDeliveries: true };
   }
 
   /** Counts messages read from the source or created by splitting a message. */
@@ -293,12 +305,14 @@ export function sideInputAccounting({ source }: Accounting): Accounting {
   return new Accounting(undefined, { source: shared });
 }
 
-/** The number of messages dropped or rejected with one error code. */
+/** The number of messages with one error code that were dropped, rejected, or saved instead of that. */
 export interface DropCount {
   readonly code: string;
   readonly count: number;
   /** The error message of the first occurrence. */
   readonly cause: string;
+  /** These messages are in the route's letter file, and count as `deadLettered`. They still fail a drain. */
+  readonly saved?: true;
   /** The configuration asks to drop these messages (`on_error: drop`), so they do not fail a drain. */
   readonly tolerated?: true;
 }
@@ -308,12 +322,24 @@ export interface DropOptions {
   readonly log?: boolean;
   /** Set if the user explicitly configured the drop. See {@link DropCount.tolerated}. */
   readonly tolerated?: boolean;
+  /** See {@link DropCount.saved}. */
+  readonly saved?: boolean;
   /** The message is not invalid, but its source cannot take it back. */
   readonly isLost?: boolean;
   /** Set if the route's failure handling could have kept the message. It selects the remedy. */
   readonly failure?: FailureKind;
   /** The origin of the first message, from `MessageBatch.locate`. */
   readonly location?: string | undefined;
+}
+
+interface DropEntry {
+  readonly code: string;
+  readonly cause: string;
+  readonly saved: boolean;
+  count: number;
+  /** How often it was logged. */
+  times: number;
+  tolerated: boolean;
 }
 
 const UNKNOWN = "MQB_UNKNOWN";
@@ -324,7 +350,9 @@ export class Drops {
   lastCause: string | undefined;
   /** The remedy for the first drop that the configuration does not ask for. */
   hint: string | undefined;
-  private readonly byCode = new Map<string, { count: number; times: number; cause: string; tolerated: boolean }>();
+  /** The number of messages that were saved in the letter file. */
+  saved = 0;
+  private readonly entries = new Map<string, DropEntry>();
   private readonly nacks = new Map<string, { times: number }>();
   private readonly log: Logger;
   private readonly advice: Advice | undefined;
@@ -336,11 +364,14 @@ export class Drops {
 
   /** Records permanently failed messages. `id` identifies the first one. */
   add(id: string, error: unknown, count = 1, options: DropOptions = {}): void {
-    const { log = true, tolerated = false, isLost = false, location, failure } = options;
+    const { log = true, tolerated = false, saved = false, isLost = false, location, failure } = options;
     const reason = describeError(error);
     const cause = location === undefined ? reason : `${location}: ${reason}`;
-    const entry = getOrCreate(this.byCode, codeOf(error) ?? UNKNOWN, () => ({ count: 0, times: 0, cause, tolerated }));
+    const code = codeOf(error) ?? UNKNOWN;
+    const create = (): DropEntry => ({ code, cause, saved, count: 0, times: 0, tolerated });
+    const entry = getOrCreate(this.entries, `${code} ${saved}`, create);
     entry.count += count;
+    if (saved) this.saved += count;
     entry.tolerated &&= tolerated;
     this.lastCause = cause;
     if (!log || entry.times >= LOGGED_PER_CODE) return;
@@ -365,10 +396,11 @@ export class Drops {
   }
 
   list(): DropCount[] {
-    return [...this.byCode].map(([code, { count, cause, tolerated }]) => ({
+    return Array.from(this.entries.values(), ({ code, count, cause, saved, tolerated }) => ({
       code,
       count,
       cause,
+      ...(saved && { saved }),
       ...(tolerated && { tolerated }),
     }));
   }

@@ -60,7 +60,7 @@ export class HealthMonitor {
     const { deliveryFailure: delivery } = this;
     if (delivery && now - delivery.since < EXPIRY_MS) return delivery.error;
     if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
-      return `the last ${this.consecutiveDrops} messages were dropped: ${this.accounting.drops?.lastCause ?? "see the log"}`;
+      return `the last ${this.consecutiveDrops} messages have failed: ${this.accounting.drops?.lastCause ?? "see the log"}`;
     return undefined;
   }
 
@@ -121,9 +121,11 @@ export class HealthMonitor {
   /** Updates the count of consecutive drops. Called after every batch. */
   batchSettled(): void {
     const { accounting, totals } = this;
-    const written = accounting.get("delivered") + accounting.get("replied") + accounting.get("deadLettered");
+    // The letter file is only a last resort, so a route that sends everything there is unhealthy.
+    const saved = accounting.drops?.saved ?? 0;
+    const written = accounting.get("delivered") + accounting.get("replied") + accounting.get("deadLettered") - saved;
     // Exclude failed requests. Their callers were told, and must not be able to make the route unhealthy.
-    const lost = accounting.get("dropped") + accounting.get("rejected") - accounting.failedRequests;
+    const lost = accounting.get("dropped") + accounting.get("rejected") + saved - accounting.failedRequests;
     this.consecutiveDrops = written > totals.written ? 0 : this.consecutiveDrops + lost - totals.lost;
     if (lost > totals.lost) this.lastDropAt = this.clock.monotonic();
     this.totals = { written, lost };

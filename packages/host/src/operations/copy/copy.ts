@@ -114,6 +114,7 @@ async function runCopy(
     bridge.route(COPY_ROUTE, prepared.config, {
       syntax: { form: "copy", writtenPath: prepared.writtenPath },
       failIfStuck: true,
+      letterFile: false,
       requireFields,
       requireColumns,
       ...(limit !== undefined && { limit }),

@@ -101,7 +101,7 @@ function rejectEarlierExport(path: string, cwd: string): void {
 
 /** Whether a repetition of this copy requires `--append` to keep what the target file holds. */
 export function needsAppend(target: ParsedUri, plan: RoutePlan, { if_exists: flag, resume }: CopyInput): boolean {
-  if (pathOf(plan.output) === undefined || plan.output.output?.defersAcks) return false;
+  if (pathOf(plan.output) === undefined || plan.output.output?.defersAcks === true) return false;
   return flag === "overwrite" || (target.bare === true && flag === undefined && !resume);
 }
 

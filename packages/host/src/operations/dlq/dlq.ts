@@ -45,7 +45,7 @@ export const dlqPeek = defineOperation({
 export const dlqReplay = defineOperation({
   name: "dlq_replay",
   description:
-    "Send dead letters through the steps that they have not passed, and then to the target. Those that fail again or cannot be replayed remain.",
+    "Send dead letters through the steps that they have not passed, and then to the target. Those that fail again, cannot be replayed or could overwrite a newer record remain.",
   mutates: true,
   input: selectionSchema
     .extend({
@@ -57,16 +57,21 @@ export const dlqReplay = defineOperation({
         ),
       payload: z.string().optional().describe("Sent instead of the payload of the one letter in `ids`"),
       encoding: messageInput.shape.encoding,
+      force: z
+        .boolean()
+        .default(false)
+        .describe("Also send the letters that could overwrite a newer record with their key"),
     })
     .refine(({ payload, ids }) => payload === undefined || ids?.length === 1, "a payload requires exactly one id"),
   output: z.object({
     replayed: z.number(),
     filtered: z.number().describe("Those of `replayed` that a step has discarded"),
     failed: z.number(),
+    held: z.number().describe("Those of `failed` that could overwrite a newer record, and so need `force`"),
     errors: z.array(z.object({ id: verbatim(z.string()), error: z.string() })).describe("The first 100 failures"),
     missing: missingSchema,
   }),
-  run: ({ to, payload, encoding, ...input }, context) =>
+  run: ({ to, payload, encoding, force, ...input }, context) =>
     withQueues(input.route, context, async (queues, { plan, bridge, route, expansion }) => {
       const { isSelected, unseen } = selector(input, context.redactor);
       const captures = queues.flatMap((queue) => queue.captures);
@@ -77,7 +82,7 @@ export const dlqReplay = defineOperation({
         throw hostErrors.CANNOT_REPLAY({ route: input.route, reason });
       }
       const edit = payload === undefined ? undefined : editor(toMessage({ payload, encoding, metadata: {} }), context);
-      const replay = new Replay({ plan, bridge, route, expansion, capture, edit }, context.signal);
+      const replay = new Replay({ plan, bridge, route, expansion, capture, edit, force }, context.signal);
       for (const queue of queues) await replay.run(queue, isSelected);
       return { ...replay.result, missing: [...unseen] };
     }),
@@ -132,7 +137,7 @@ async function withQueues<T>(
   const target = await resolveRoute(name, context);
   const reader = createBridge({ ...bridgeOptions, registry: target.registry, readOnly: true, log: silentLogger });
   const writer = bridgeOptions.readOnly ? undefined : target.bridge;
-  const queues = queuesOf(target.plan, { reader, writer, baseDir, signal });
+  const queues = await queuesOf(target.plan, { reader, writer, baseDir, signal }, context);
   const updateCount = target.route && supervisor.deadLetters.observe(target.route, queues);
   try {
     return await use(queues, target);

@@ -83,7 +83,7 @@ export class PendingCounts {
     let count: Count | undefined;
     try {
       const reader = createBridge({ ...bridgeOptions, registry, readOnly: true, log: silentLogger });
-      queues = queuesOf(route.plan, { reader, baseDir, signal });
+      queues = await queuesOf(route.plan, { reader, baseDir, signal }, this.context);
       const isCurrent = previous && (await this.isCurrent(previous, route, queues));
       count = isCurrent ? previous : await this.count(route, queues);
     } catch {

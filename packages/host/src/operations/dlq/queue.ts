@@ -25,7 +25,9 @@ import {
 import { storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
+import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
+import { findLetterFile } from "./letter-file.ts";
 import { hashesOf } from "./letter-id.ts";
 
 const FORMAT = new StoredFormat(LETTER_VERSION);
@@ -41,7 +43,7 @@ const QUEUE_LOCK_WAIT_MS = 30_000;
 /** An id takes about 100 bytes, so an index uses at most a quarter of the heap. The routes of the process need the rest. */
 const HEAP_BYTES_PER_ID = 400;
 
-/** The path of the capture that is the route's own `dead_letter`. */
+/** The path of the capture that is the route's own `dead_letter` or letter file. */
 export const ROUTE_CAPTURE = "dead_letter";
 
 /** A dead-letter middleware of a route, or its `dead_letter`. */
@@ -336,11 +338,11 @@ class LetterQueue extends DeadLetterQueue {
   }
 }
 
-/** @throws A `config` error if the route keeps no dead letters, or they cannot be read. */
-export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
+/** @throws A `config` error if the route's dead letters cannot be read. */
+export async function queuesOf(plan: RoutePlan, access: Access, context: HostContext): Promise<DeadLetterQueue[]> {
   const queues = new Map<string, DeadLetterQueue>();
-  const add = (storage: ResolvedEndpoint, hasRecords: boolean, capture: Capture): void => {
-    const created = queueOf(storage, hasRecords, plan.name, access);
+  const add = (storage: ResolvedEndpoint, hasRecords: boolean, capture: Capture, through = access): void => {
+    const created = queueOf(storage, hasRecords, plan.name, through);
     const queue = queues.get(created.key) ?? created;
     queues.set(queue.key, queue);
     queue.captures.push(capture);
@@ -366,7 +368,9 @@ export function queuesOf(plan: RoutePlan, access: Access): DeadLetterQueue[] {
   visit(output);
   if (deadLetter) add(deadLetter, writesLetterRecords(deadLetter), { path: ROUTE_CAPTURE, below: output });
 
-  if (queues.size === 0) throw hostErrors.NO_DEAD_LETTERS({ route: plan.name });
+  // The route may have written its letter file before it got a `dead_letter`.
+  const file = await findLetterFile(plan.name, context);
+  if (file) add(file.storage, false, { path: ROUTE_CAPTURE, below: output }, { ...access, ...file.bridges });
   return [...queues.values()];
 }
 

@@ -1,5 +1,5 @@
 import { type Expansion, shownPath, withShownPaths } from "@mqb/config";
-import type { Bridge, Route, RoutePlan } from "@mqb/core";
+import type { Bridge, ResolvedEndpoint, Route, RoutePlan } from "@mqb/core";
 import {
   addressSystem,
   batchOf,
@@ -18,6 +18,7 @@ import {
 import { HANDLER, sourceMetadataOf } from "@mqb/core/unstable";
 import { DEAD_LETTER, outputDigest } from "@mqb/sdk/commands";
 import { hostErrors } from "../../errors.ts";
+import { isHeld, KeyedSinks } from "./newer-records.ts";
 import { type Capture, type DeadLetterQueue, type Letter, ROUTE_CAPTURE, type Settler } from "./queue.ts";
 import { type RemainingSteps, remainingSteps } from "./remaining-steps.ts";
 
@@ -53,6 +54,8 @@ export interface ReplayTarget {
   readonly capture?: Capture | undefined;
   /** Changes a letter before it is sent. The stored one stays as it is. */
   readonly edit?: ((letter: Message) => Message) | undefined;
+  /** Lets a letter replace a stored record with its key. Default: such a letter stays pending. */
+  readonly force?: boolean | undefined;
 }
 
 /** The way of a letter: its remaining steps, and then the target below its capture. */
@@ -62,7 +65,7 @@ interface Itinerary extends RemainingSteps {
 
 /** Sends dead letters on from where they have failed. A letter is removed only after the target has accepted it. */
 export class Replay {
-  readonly result = { replayed: 0, filtered: 0, failed: 0, errors: [] as { id: string; error: string }[] };
+  readonly result = { replayed: 0, filtered: 0, failed: 0, held: 0, errors: [] as { id: string; error: string }[] };
   private readonly target: ReplayTarget;
   private readonly signal: AbortSignal;
   /** The outputs that this replay opened itself, by capture path. */
@@ -149,6 +152,7 @@ export class Replay {
       }
       if (outcome?.type === "failed" || error !== undefined) {
         if (!["permanent", "retryable"].includes(kindOf(error, "retryable"))) outputError ??= error;
+        if (isHeld(error)) this.result.held += 1;
         this.fail(letter, describeError(error));
         continue;
       }
@@ -166,11 +170,13 @@ export class Replay {
 
   private async send(batch: MessageBatch, itinerary: Itinerary): Promise<readonly Outcome[] | undefined> {
     const { middlewares, callsHandler, capture } = itinerary;
-    const { plan, bridge } = this.target;
+    const { plan, bridge, force } = this.target;
     this.checkAcceptsLetters(capture);
 
-    const shared = this.sharedTarget(itinerary);
-    const sink = shared ?? (await this.openTarget(capture));
+    // The sinks of a running route replace records, so a replay that must not do so opens its own.
+    const keyed = new KeyedSinks(plan, capture.below);
+    const shared = force || keyed.isEmpty ? this.sharedTarget(itinerary) : undefined;
+    const sink = shared ?? (await this.openTarget(capture, keyed));
     const remaining = { middlewares, callsHandler: callsHandler && !shared, target: capture.below };
     const steps = await bridge.openSteps(plan, remaining, sink);
     try {
@@ -211,10 +217,12 @@ export class Replay {
   }
 
   /** Opens the target below a capture for the rest of the replay. */
-  private async openTarget({ path, below }: Capture): Promise<Pick<Publisher, "send">> {
-    const { plan, bridge } = this.target;
+  private async openTarget({ path, below }: Capture, keyed: KeyedSinks): Promise<Pick<Publisher, "send">> {
+    const { plan, bridge, route, force = false } = this.target;
+    const adapt = (endpoint: ResolvedEndpoint) => keyed.adapt(endpoint, force);
+    const describeInput = route?.reentry(path)?.describeInput;
     const entry = path === ROUTE_CAPTURE ? "output" : path;
-    const publisher = this.opened.get(path) ?? (await bridge.openPlanned(plan, below, entry));
+    const publisher = this.opened.get(path) ?? (await bridge.openPlanned(plan, below, entry, { adapt, describeInput }));
     this.opened.set(path, publisher);
 
     return {

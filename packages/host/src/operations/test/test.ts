@@ -91,7 +91,7 @@ async function runCase(
   const bridge = createBridge({ ...bridgeOptions, registry, endpoints: loaded.endpoints, log: silentLogger });
   // Middlewares that persist state without a state store check this flag.
   bridge.local("mqb:test", () => true);
-  const route = bridge.route<unknown>(name, { ...asDrain(config), concurrency: 1 });
+  const route = bridge.route<unknown>(name, { ...asDrain(config), concurrency: 1 }, { letterFile: false });
   const { outcome, error, drops } = await runTrial(route, signal);
   signal.throwIfAborted();
   if (outcome === "failed") failures.push(`the route failed: ${describeError(error)}`);
