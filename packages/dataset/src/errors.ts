@@ -52,6 +52,12 @@ export const datasetErrors = defineErrors("MQB_DATASET", {
     hint: (p) =>
       `add ${(p.pointers.length > 0 ? p.pointers : ["/PATH"]).map((pointer) => `?records_at=${pointer}`).join(" or ")} to the source to copy those items, or ?records_at= to copy each whole object as one record`,
   }),
+  LATE_OBJECTS: errorRow<{ target: string; count: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `${p.target}: ${p.count} object(s) are not read, because they appeared more than late_window_ms after their modification time`,
+    hint: "raise late_window_ms, and upload them again",
+  }),
   TOO_LARGE: errorRow<{ object: string; limit: number; decoded: boolean }>({
     kind: "permanent",
     message: (p) => `${p.object} has more than ${p.limit} bytes${p.decoded ? " when decompressed" : ""}`,

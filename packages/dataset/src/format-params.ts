@@ -5,6 +5,8 @@ import { COPY_FILES_HINT, FORMAT_ALIASES } from "./folder-format.ts";
 
 type Param = EndpointUri["params"][number];
 
+/** With `format=jsonl`, a file of any name holds one record per line. */
+const SINGLE_LINE: Param = ["single_line_json", "true"];
 const FIELD_SEPARATOR = /^(?:[,;|\t]|\\t|tab|comma|semicolon|pipe)$/;
 
 /** The `x-mqb-option-hints` of `file` and `object_store`. */
@@ -32,6 +34,8 @@ export function withFormatParams(uri: EndpointUri, side: Side, infers: boolean):
   const mayBeCsv = infers && (format === undefined ? !/json|parquet/.test(extension) : format === "csv");
   if (mayBeCsv) rejectFieldDelimiter(uri);
 
+  const isStream = /^\/*dev\/(?:std|fd\/)/.test(uri.body);
+  const writesLines = side === "output" && !isStream && !uri.params.some(([name]) => name === SINGLE_LINE[0]);
   const params = uri.params.flatMap(([name, value]): readonly Param[] => {
     const alias = name === "format" ? FORMAT_ALIASES.get(value) : undefined;
     if (alias?.csv)
@@ -39,7 +43,7 @@ export function withFormatParams(uri: EndpointUri, side: Side, infers: boolean):
         [name, alias.format],
         ["csv.separator", alias.csv.separator],
       ];
-    if (alias) return [[name, alias.format]];
+    if (alias) return [[name, alias.format], ...(writesLines ? [SINGLE_LINE] : [])];
     if (name === "csv.columns" && !value.startsWith("[")) return [[name, JSON.stringify(value.split(","))]];
     return [[name, value]];
   });

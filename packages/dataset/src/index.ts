@@ -16,7 +16,6 @@ export { datasetErrors } from "./errors.ts";
 export { fileExtension, requireFolderFormat, withFolderFormat } from "./folder-format.ts";
 export { FILE_OPTION_HINTS, withFormatParams } from "./format-params.ts";
 export { isStagingName, localKey, openLocal } from "./local-bucket.ts";
-export { Losses } from "./losses.ts";
 export { DatasetColumns } from "./read/columns.ts";
 export {
   checkHead,
@@ -58,8 +57,10 @@ export { unpack } from "./read/unpack.ts";
 export { checkRecordsAt, recordsOfCopy } from "./read/unwrap.ts";
 export { ignoring, statusOf } from "./status.ts";
 export { formatTraits } from "./traits.ts";
+export { warnOfDroppedField } from "./warn-once.ts";
 export { checkpointPath, localCheckpointStore } from "./write/checkpoint-store.ts";
 export { checkInferTypes, inferTypesConfig, withInferredTypes } from "./write/infer-types.ts";
+export { withJsonCells } from "./write/json-cells.ts";
 export {
   checkPartitions,
   configuredNaming,

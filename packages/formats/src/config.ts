@@ -110,7 +110,8 @@ export const csvConfig = z
     ),
     encoding: z.enum(CSV_ENCODINGS).nullish().meta({
       description:
-        "The character encoding of the file that a source reads. With `utf-8`, the default for a path such as `orders.csv`, invalid bytes stop the route with an error. In mq-bridge syntax, the default reads UTF-8 too, but replaces invalid bytes with U+FFFD and logs a warning with the line.",
+        "The character encoding of the file that a source reads. With `utf-8`, invalid bytes stop the route with an error that gives their line.",
+      default: "utf-8",
     }),
     bom: z.boolean().nullish().meta({
       description: "Make a target start each new file with a byte-order mark, which Excel needs to recognize UTF-8.",
@@ -122,12 +123,12 @@ export const csvConfig = z
     }),
     on_mismatch: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "What a target does with a record whose fields differ from the columns. `warn` writes it without the extra fields, and logs and counts that. `fail` rejects it. By default, missing fields are written as null, and an extra field stops the route with an error; that record is not acknowledged, and will be delivered again. If you set `columns`, extra fields are always omitted.",
+        "What a target does with a record whose fields differ from the columns. `warn` writes it without the extra fields, and logs that once. `fail` rejects it. By default, missing fields are written as null, and an extra field stops the route with an error; that record is not acknowledged, and will be delivered again. If you set `columns`, extra fields are always omitted.",
     }),
     on_ragged: z.enum(["warn", "fail"]).nullish().meta({
       description:
-        "What a source does with a row that has too few or too many fields. `warn` pads or truncates the row, and logs and counts that. `fail` stops the route with an error that gives the line and offset, and is the default for a path such as `orders.csv`.",
-      default: "warn",
+        "What a source does with a row that has too few or too many fields. `fail` stops the route with an error that gives the line and offset. `warn` pads or truncates the row, and logs that once.",
+      default: "fail",
     }),
     max_field_bytes: z
       .int()

@@ -4,7 +4,7 @@ import { EnvelopeDecoder } from "./decode/envelopes.ts";
 import { JsonArrayDecoder } from "./decode/json-array.ts";
 import { RawDecoder } from "./decode/lines.ts";
 import { MultilineDecoder } from "./decode/multiline.ts";
-import type { OnLoss, RecordEncoder } from "./encode/encoder.ts";
+import type { RecordEncoder } from "./encode/encoder.ts";
 import { EnvelopeEncoder } from "./encode/envelope.ts";
 import { JsonArrayEncoder } from "./encode/json-array.ts";
 import { RawEncoder } from "./encode/raw.ts";
@@ -28,9 +28,8 @@ export function createDecoder(options: DecoderOptions): RecordDecoder {
 export function createEncoder(
   format: Exclude<RecordFormat, "csv">,
   delimiter: Uint8Array,
-  onLoss?: OnLoss,
   singleLineJson = false,
 ): RecordEncoder {
   if (format === "json_array") return new JsonArrayEncoder();
-  return format === "raw" ? new RawEncoder(delimiter, onLoss, singleLineJson) : new EnvelopeEncoder(format, delimiter);
+  return format === "raw" ? new RawEncoder(delimiter, singleLineJson) : new EnvelopeEncoder(format, delimiter);
 }

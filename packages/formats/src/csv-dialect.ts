@@ -69,7 +69,7 @@ export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
     bom: csv?.bom ?? false,
     nested: csv?.nested ?? undefined,
     onMismatch: csv?.on_mismatch ?? undefined,
-    onRagged: csv?.on_ragged ?? "warn",
+    onRagged: csv?.on_ragged ?? "fail",
     maxFieldBytes: csv?.max_field_bytes ?? MAX_FIELD_BYTES,
   };
 }

@@ -9,6 +9,8 @@ interface FileLocation {
 
 const at = (p: FileLocation): string => (p.offset === undefined ? p.source : `${p.source}, byte ${p.offset}`);
 
+const ANY_PAYLOAD_HINT = "set format=normal on the target, which stores any payload, as file:saved.jsonl does";
+
 /** Every error that the record formats report. */
 export const formatErrors = defineErrors("MQB_FORMATS", {
   UTF16: errorRow<FileLocation>({
@@ -130,6 +132,17 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
       `the CSV target has no column for the field ${listNames([p.key])} (columns: ${listNames(p.columns)})`,
     hint: "list every field in csv.columns, and write a new file",
   }),
+  CSV_ONLY_NULL: errorRow<{ column: string }>({
+    kind: "permanent",
+    message: (p) =>
+      `the only column ${listNames([p.column])} has no value, and its row would be read back as an empty string`,
+    hint: "choose a text for null, as in ?csv.null=NULL, and give the readers of the file the same option",
+  }),
+  CSV_SAME_COLUMN: errorRow<{ column: string }>({
+    kind: "permanent",
+    message: (p) => `two fields of the payload are flattened into the column ${listNames([p.column])}`,
+    hint: "set csv.nested=json",
+  }),
   CSV_COLUMN_NAME: errorRow<Record<string, never>>({
     kind: "config",
     message: () => "a name in csv.columns contains the separator, the delimiter or a line break, and csv.quote is none",
@@ -152,8 +165,13 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   DELIMITER_IN_PAYLOAD: errorRow<{ delimiter: string }>({
     kind: "permanent",
-    message: (p) => `the payload contains the delimiter ${p.delimiter}, or ends with a part of it`,
-    hint: "use another delimiter, or a format with envelopes",
+    message: (p) => `the payload would be read back as several records, split at the delimiter ${p.delimiter}`,
+    hint: ANY_PAYLOAD_HINT,
+  }),
+  NOT_A_LINE: errorRow<{ reason: string }>({
+    kind: "permanent",
+    message: (p) => `the payload ${p.reason}, so its line would not be read back as it is`,
+    hint: ANY_PAYLOAD_HINT,
   }),
   POSITION_REPEATED: errorRow<Record<string, never>>({
     kind: "permanent",

@@ -34,7 +34,6 @@ export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
 export {
   type EncodedBatch,
-  type OnLoss,
   payloadsOf,
   type RecordEncoder,
   type RejectedRecord,

@@ -5,13 +5,13 @@ import { written } from "./support.ts";
 
 const RECORDS = ['{"id":1,"a":"x"}', '{"id":2,"b":"y"}', '{"id":3,"a":"z","b":"w"}'];
 
-/** The file, loss reports and rejected records for one batch size. */
+/** The file, omitted fields and rejected records for one batch size. */
 function write(size: number, onMismatch: "warn" | "fail") {
-  let reported = 0;
+  const reported = new Set<string>();
   const encoder = new CsvEncoder({
     csv: csvSettings({ on_mismatch: onMismatch }),
     delimiter: Buffer.from("\n"),
-    onLoss: (kind, count) => void (reported += kind === "dropped_fields" ? count : 0),
+    onDroppedField: (key) => void reported.add(key),
   });
   let target: CsvTarget = { columns: undefined, empty: true };
   let text = "";
@@ -23,15 +23,15 @@ function write(size: number, onMismatch: "warn" | "fail") {
     rejected.push(...encoded.rejected.map(({ index }) => from + index));
     target = { columns: encoded.columns ?? target.columns, empty: false };
   }
-  return { text, rejected, reported };
+  return { text, rejected, reported: [...reported] };
 }
 
 describe.each([1, 2, 100])("CSV of records with other fields, in batches of %i", (size) => {
   it("produces the same file and reports the mismatch", () => {
-    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", rejected: [], reported: 2 });
+    expect(write(size, "warn")).toEqual({ text: "id,a\n1,x\n2,\n3,z\n", rejected: [], reported: ["b"] });
   });
 
   it("rejects the same records with on_mismatch: fail", () => {
-    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", rejected: [1, 2], reported: 0 });
+    expect(write(size, "fail")).toEqual({ text: "id,a\n1,x\n", rejected: [1, 2], reported: [] });
   });
 });

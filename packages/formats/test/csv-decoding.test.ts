@@ -41,15 +41,18 @@ describe("CSV rows", () => {
     expect(csv('a\n"he said \\"hi\\""\n', { csv: { escape: "\\" } })).toEqual(['{"a":"he said \\"hi\\""}']);
   });
 
-  it("with too few or too many fields are reported", () => {
+  it("with too few or too many fields are reported with on_ragged: warn", () => {
     const reported: string[] = [];
-    const rows = csv("a;b\n1\n2\n3;4;5\n", { csv: { separator: ";" }, onRagged: ({ kind }) => reported.push(kind) });
+    const rows = csv("a;b\n1\n2\n3;4;5\n", {
+      csv: { separator: ";", on_ragged: "warn" },
+      onRagged: ({ kind }) => reported.push(kind),
+    });
     expect(rows).toEqual(['{"a":"1","b":""}', '{"a":"2","b":""}', '{"a":"3","b":"4"}']);
     expect(reported).toEqual(["short", "long"]);
   });
 
-  it("with too many fields fail after the preceding rows with on_ragged: fail", () => {
-    const reader = decoder({ format: "csv", csv: { on_ragged: "fail" } });
+  it("with too many fields fail after the preceding rows", () => {
+    const reader = decoder({ format: "csv" });
     reader.feed(Buffer.from("a,b\n1,2\n3,4\n5,6,7\n8,9\n"));
     expect(reader.take(10)!.batch.length).toBe(2);
     expect(() => reader.take(10)).toThrow("in.dat, byte 12 (line 4): the row has 3 fields, the header 2");

@@ -10,7 +10,7 @@ function encode(objects: readonly unknown[], csv: CsvConfig = {}, target: CsvTar
   const encoder = new CsvEncoder({
     csv: csvSettings(csv),
     delimiter: LF,
-    onLoss: (kind, count) => reported.push([kind, count]),
+    onDroppedField: (key) => reported.push(key),
   });
   const result = encoder.encode(
     batchOf(objects.map((item) => new Message(typeof item === "string" ? item : JSON.stringify(item)))),
@@ -85,15 +85,27 @@ describe("CSV rows", () => {
     expect(encode([object], { nested: "json" }).text).toBe('o,arr\n"{""x"":1,""y"":{""z"":""q""}}","[1,""a,b""]"\n');
   });
 
+  it("reject a record in which two fields are flattened into one column", () => {
+    const records = ['{"a.b":1,"a":{"b":2}}', '{"a":{"b":3}}', '{"a.b":4}'];
+    expect(encode(records)).toMatchObject({ text: "a.b\n3\n4\n", rejected: [[0, "MQB_FORMATS_CSV_SAME_COLUMN"]] });
+    expect(encode(records, { nested: "json" }).rejected).toEqual([]);
+  });
+
+  it("reject null in the only column, unless it has a text", () => {
+    const records = [{ a: "" }, { a: null }, { a: "x" }];
+    expect(encode(records, { null: "" })).toMatchObject({
+      text: 'a\n""\nx\n',
+      rejected: [[1, "MQB_FORMATS_CSV_ONLY_NULL"]],
+    });
+    expect(encode(records, { null: "NULL" })).toMatchObject({ text: 'a\n""\nNULL\nx\n', rejected: [] });
+  });
+
   it("of records with other keys omit the extra fields and are reported with on_mismatch: warn", () => {
     const reported: unknown[] = [];
     expect(encode([{ a: 1, b: 2 }, { a: 3 }, { b: 4, c: 5 }], { on_mismatch: "warn" }, NEW, reported).text).toBe(
       "a,b\n1,2\n3,\n,4\n",
     );
-    expect(reported).toEqual([
-      ["missing_fields", 2],
-      ["dropped_fields", 1],
-    ]);
+    expect(reported).toEqual(["c"]);
   });
 
   it("of records with other keys are rejected with on_mismatch: fail", () => {

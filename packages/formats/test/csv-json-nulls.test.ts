@@ -1,13 +1,12 @@
 import { batchOf, Message } from "@mqb/core/plugin";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { csvSettings } from "../src/csv-dialect.ts";
 import { CsvEncoder } from "../src/encode/csv.ts";
+import { written } from "./support.ts";
 
-it("counts the rows whose JSON null is written like SQL NULL", () => {
-  const onLoss = vi.fn();
-  const csv = csvSettings({});
+it("writes a JSON null as its text, and SQL NULL as an empty cell", () => {
+  const encoder = new CsvEncoder({ csv: csvSettings({ null: "" }), delimiter: Buffer.from("\n") });
   const marked = new Message('{"id":1,"v":null}', new Map([["mqb.sql.json_nulls", '["v"]']]));
   const batch = batchOf([marked, new Message('{"id":2,"v":null}')]);
-  new CsvEncoder({ csv, delimiter: Buffer.from("\n"), onLoss }).encode(batch, { columns: undefined, empty: true });
-  expect(onLoss.mock.calls).toEqual([["json_nulls", 1, expect.any(Function)]]);
+  expect(written(encoder.encode(batch, { columns: undefined, empty: true }))).toBe("id,v\n1,null\n2,\n");
 });

@@ -96,7 +96,7 @@ async function compress(settings: Settings): Promise<Stage | undefined> {
   };
 }
 
-async function decompress(settings: Settings, { deadLetters, accounting }: OpenContext): Promise<Stage | undefined> {
+async function decompress(settings: Settings, { hasDeadLetter, accounting }: OpenContext): Promise<Stage | undefined> {
   const algorithm = settings.algorithm ?? "zstd";
   if (algorithm === "none") return undefined;
   const onError = settings.on_error ?? "fail";
@@ -108,7 +108,7 @@ async function decompress(settings: Settings, { deadLetters, accounting }: OpenC
       maxRatio: settings.max_ratio ?? MAX_RATIO,
     },
     onError,
-    stopsAtInvalid: !deadLetters && !accounting.requests?.responds && accounting.stopsAtInvalid(onError),
+    stopsAtInvalid: !hasDeadLetter && !accounting.requests?.responds && accounting.stopsAtInvalid(onError),
   };
   return { process: (batch, { max }) => decompressPortion({ batch, payloads: payloadsOf(batch), options }, 0, max) };
 }

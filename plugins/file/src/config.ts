@@ -55,7 +55,7 @@ export const fileConfig = z
     delete: z.boolean().nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Delete each file of a folder or pattern once all its records are acknowledged and it has not changed for ten seconds. For a single file, also set `mode: consume` or `subscribe`: mqb then removes the acknowledged records from the file, so programs that append to it must reopen it for each write.",
+        "Delete each file of a folder or pattern once all its records are acknowledged and it has not changed for ten seconds. A route keeps the deleted file open for five minutes, and delivers what its writer still adds. For a single file, also set `mode: consume` or `subscribe`: mqb then removes the acknowledged records from the file, so programs that append to it must reopen it for each write.",
       default: false,
     }),
     group_id: z.string().min(1).nullish().meta({
@@ -109,7 +109,7 @@ export const fileConfig = z
     single_line_json: z.boolean().nullish().meta({
       "x-mqb-side": "output",
       description:
-        "With `format: raw`, remove the line breaks from JSON payloads, so that each takes one line. A path such as `out.jsonl` turns it on.",
+        "With `format: raw`, remove the line breaks from JSON payloads, so that each takes one line, and reject any other payload that is empty or contains the delimiter. A path such as `out.jsonl` turns it on.",
       default: false,
     }),
     infer_types: inferTypesConfig,
@@ -122,11 +122,11 @@ export const fileConfig = z
       .nullish()
       .meta({ description: "Encrypt the file when writing it, and decrypt it when reading." }),
     source_metadata: readFields.source_metadata,
-    fsync: z.enum(["off", "batch", "periodic"]).nullish().meta({
+    fsync: z.enum(["shared", "off", "batch", "periodic"]).nullish().meta({
       "x-mqb-side": "output",
       description:
-        "When written data is synced to disk. `off` leaves that to the operating system, so a power failure can lose acknowledged messages. `batch` syncs before each batch is acknowledged. `periodic` syncs every `fsync_interval_ms`.",
-      default: "off",
+        "When written data is synced to disk. `shared` acknowledges a message after a sync, which many batches share. `batch` syncs each batch before it writes the next. `off` leaves syncing to the operating system, and `periodic` syncs every `fsync_interval_ms`; both acknowledge first, so a power failure can lose messages.",
+      default: "shared",
     }),
     fsync_interval_ms: z.int().min(1).max(3_600_000).nullish().meta({
       "x-mqb-side": "output",

@@ -37,6 +37,11 @@ export const fileErrors = defineErrors("MQB_FILE", {
     message: (p) => `${p.path} was delivered, but cannot be deleted: ${p.reason}`,
     hint: "give this user write permission for its folder",
   }),
+  RECORDS_LOST: errorRow<{ path: string; event: string; delivered: string }>({
+    kind: "permanent",
+    message: (p) => `${p.path} ${p.event}; what followed its first ${p.delivered} was not read, and is lost`,
+    hint: "rotate a file by renaming it, and keep it until it is read",
+  }),
   NOT_WRITABLE: errorRow<PathFailure>({
     kind: "config",
     message: (p) => `${p.path} cannot be opened for writing: ${p.reason}`,

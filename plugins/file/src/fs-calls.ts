@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { dirname } from "node:path";
 import { promisify } from "node:util";
 
 // Uses the callback API on raw descriptors, which costs half as much per call as `FileHandle`.
@@ -114,6 +115,16 @@ export function sync(fd: number): Promise<void> {
 /** Makes file creations, renames and removals in a directory durable. Windows cannot sync a directory. */
 export async function syncDirectory(path: string): Promise<void> {
   if (process.platform !== "win32") await withFile(path, sync);
+}
+
+/** Creates a directory and its missing parents. Returns the directories that have a new entry, which need a sync. */
+export async function createDirectories(path: string, mode: number): Promise<string[]> {
+  const first = await fs.promises.mkdir(path, { recursive: true, mode });
+  const changed: string[] = [];
+  if (first === undefined) return changed;
+
+  for (let created = path; created.length >= first.length; created = dirname(created)) changed.push(dirname(created));
+  return changed;
 }
 
 /** Sets the mode and owner of a file. Rejects if the user lacks permission. */

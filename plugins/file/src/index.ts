@@ -11,6 +11,7 @@ import { restartWarning, resume } from "./position.ts";
 import { probeFile } from "./probe.ts";
 import { openSink } from "./sink/open.ts";
 import { isStdout } from "./sink/stream-publisher.ts";
+import { defersAcks } from "./sink/sync.ts";
 import { openBacklog } from "./source/backlog.ts";
 import { groupCheckpoint } from "./source/checkpoint.ts";
 import { openSource } from "./source/open-source.ts";
@@ -82,7 +83,9 @@ export const file = defineEndpoint<FileConfig>({
   output: {
     capabilities(config, context) {
       const mode = folderModeOf(config);
-      const own = mode ? writeCapabilities(mode, config, context) : { confirms: true, unsafeBufferReuse: true };
+      const isDeferred = defersAcks(config, context.routeInput);
+      const single = { confirms: true, unsafeBufferReuse: true, defersAcks: isDeferred && ("briefly" as const) };
+      const own = mode ? writeCapabilities(mode, config, context) : single;
       return { ...own, ordered: true, savesMetadata: hasEnvelopes(config), payloadOnly: !hasEnvelopes(config) };
     },
     // Each batch is one write, so large batches are faster and compress better. For parts, the batch size sets the file size.

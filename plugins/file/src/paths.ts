@@ -1,9 +1,9 @@
-import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Mutex, type OpenContext, routeKey } from "@mqb/sdk";
 import type { FileModes } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fileErrors, reasonOf } from "./errors.ts";
+import { createDirectories } from "./fs-calls.ts";
 
 /** Mutual exclusion between appending to a file and rewriting it, within one bridge. */
 export class PathLock extends Mutex {
@@ -35,14 +35,20 @@ export function pathLock(context: Pick<OpenContext, "local">, realPath: string):
  * Creates the directory of a file that is rewritten in place, and excludes other processes from the file.
  * @param name The path as configured, for errors.
  */
-export async function lockOutput(path: string, name: string, modes: FileModes): Promise<{ release(): Promise<void> }> {
-  const lock = await mkdir(dirname(path), { recursive: true, mode: modes.directory })
-    .then(() => acquireFileLock(path, 0))
-    .catch((cause: unknown) => {
-      throw fileErrors.NOT_WRITABLE({ path: name, reason: reasonOf(cause) }, { cause });
-    });
+export async function lockOutput(path: string, name: string, modes: FileModes): Promise<OutputLock> {
+  const notWritable = (cause: unknown): never => {
+    throw fileErrors.NOT_WRITABLE({ path: name, reason: reasonOf(cause) }, { cause });
+  };
+  const parents = await createDirectories(dirname(path), modes.directory).catch(notWritable);
+  const lock = await acquireFileLock(path, 0).catch(notWritable);
   if ("holder" in lock) throw fileErrors.LOCKED({ path: name, holder: lock.holder });
-  return lock;
+  return { parents, release: () => lock.release() };
+}
+
+export interface OutputLock {
+  /** The parents of the directories that were created for the file. */
+  readonly parents: readonly string[];
+  release(): Promise<void>;
 }
 
 /** The absolute files, folders and templates that the route writes. A directory or pattern source omits them, as in `mqb copy '*.csv' all.csv`. */

@@ -1,6 +1,7 @@
-import { appendFileSync, unlinkSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { appendFileSync, readFileSync, unlinkSync } from "node:fs";
 import { mkdir, rename, rmdir, symlink, unlink } from "node:fs/promises";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { codeOf, Message } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { FsFaults } from "./fs-faults.ts";
@@ -19,11 +20,48 @@ describe("a sink that appends", () => {
     expect(await workspace.dir.read("a/b/out.txt")).toBe("one\ntwo\nthree\n");
   });
 
-  it("does not add a missing final line break", async () => {
+  it("adds a missing final line break, but only when it has a record to write", async () => {
     await using workspace = await Workspace.create();
-    await workspace.dir.write("out.txt", "begun");
-    await (await workspace.sink(raw)).send(message("x"));
-    expect(await workspace.dir.read("out.txt")).toBe("begunx\n");
+    await workspace.dir.write("out.txt", "last");
+    const sink = await workspace.sink(raw);
+    expect(await workspace.dir.read("out.txt")).toBe("last");
+
+    await sink.send(message("x"));
+    expect(await workspace.dir.read("out.txt")).toBe("last\nx\n");
+  });
+
+  it.each([
+    ["small", "last"],
+    ["large", randomBytes(5 * 1024 * 1024).toString("base64")],
+  ])("adds a missing final line break to a %s compressed file", async (_, last) => {
+    await using workspace = await Workspace.create();
+    const path = await workspace.dir.write("out.txt", gzipSync(last, { level: 0 }));
+    await (await workspace.sink({ ...raw, compression: "gzip" })).send(message("x"));
+    expect(gunzipSync(readFileSync(path)).subarray(last.length).toString()).toBe("\nx\n");
+  });
+
+  it.each([
+    ["a closed quote", 'a,b\n1,"x\n""y"""'],
+    ["a quote within a cell", 'a,b\n1,5" disk'],
+    ["a short row", "a,b\n1"],
+    ["its header", '"a","b"'],
+  ])("appends a row to a CSV file that ends in %s", async (_, contents) => {
+    await using workspace = await Workspace.create();
+    await workspace.dir.write("out.csv", contents);
+    await (await workspace.sink({ path: "out.csv", format: "csv" })).send(message('{"a":2,"b":3}'));
+    expect(await workspace.dir.read("out.csv")).toBe(`${contents}\n2,3\n`);
+  });
+
+  it.each([
+    ["plain", Buffer.from('a,b\n1,"x'), {}],
+    ["Latin-1", Buffer.from('a,b\né\n1,"x""', "latin1"), {}],
+    ["compressed", gzipSync('a,b\n1,"x\ny'), { compression: "gzip" }],
+  ] as const)("refuses a %s CSV file that was cut off within a quoted field", async (_, contents, options) => {
+    await using workspace = await Workspace.create();
+    const path = await workspace.dir.write("out.csv", contents);
+    const sink = await workspace.sink({ path: "out.csv", format: "csv", ...options });
+    await expect(sink.send(message('{"a":2,"b":3}'))).rejects.toThrow("was cut off within a quoted field");
+    expect(readFileSync(path)).toEqual(contents);
   });
 
   it("rejects only the message that cannot be encoded", async () => {
@@ -184,7 +222,7 @@ describe("a CSV sink", () => {
     await second.send(message('{"name":"b","id":2}'));
     await second.send(message('{"id":3}'));
     expect(await workspace.dir.read("out.csv")).toBe("id,name\n1,a\n2,b\n3,\n");
-    expect(context.log.entries.filter(({ level }) => level === "warn")).toHaveLength(1);
+    expect(context.log.at("warn")).toEqual([]);
   });
 
   it.each(["gzip", "zstd", "lz4"] as const)("keeps the header of a file in %s", async (compression) => {

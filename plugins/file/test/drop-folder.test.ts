@@ -4,7 +4,7 @@ import { ACK, NACK } from "@mqb/core/plugin";
 import { expect, it } from "vitest";
 import { FollowingRoute } from "./following-route.ts";
 import { FsFaults } from "./fs-faults.ts";
-import { Workspace } from "./support.ts";
+import { OpenAppender, Workspace } from "./support.ts";
 
 async function dropFolder(path = "in/") {
   const route = await FollowingRoute.create({ path, infer_format: true, delete: true });
@@ -16,7 +16,7 @@ it.each(["in/", "in/*"])("%s: deletes each file ten seconds after its last chang
   const { route, names } = await dropFolder(path);
   await route.start();
   route.append("in/a.csv", "id\n1\n");
-  route.append("in/b.csv", "id\n2");
+  route.append("in/b.csv", "id\n2\n");
   route.append("in/c.csv.gz", gzipSync("id\n3\n"));
   route.append("in/d.json", '[{"id":"4"}]');
   route.append("in/empty.csv", "");
@@ -30,6 +30,62 @@ it.each(["in/", "in/*"])("%s: deletes each file ten seconds after its last chang
   await route.wait(7);
   expect(names()).toEqual([]);
   expect(route.delivered.toSorted()).toEqual([1, 2, 3, 4, 5].map((id) => `{"id":"${id}"}`));
+});
+
+it("holds half a row while its writer pauses", async () => {
+  const { route, names } = await dropFolder();
+  using upload = new OpenAppender(route.path("in/a.csv"));
+  upload.append("id,amount\n1,100\n2,25");
+  await route.start();
+  await route.wait(16);
+  expect(names()).toEqual(["a.csv"]);
+
+  upload.append("00\n3,300\n");
+  await route.wait(13);
+  expect(route.delivered).toEqual(
+    [100, 2500, 300].map((amount, index) => `{"id":"${index + 1}","amount":"${amount}"}`),
+  );
+  expect([names(), route.warnings, route.losses]).toEqual([[], [], []]);
+});
+
+it("delivers a last line without a line break after five minutes, and only then deletes its file", async () => {
+  const { route, names } = await dropFolder();
+  route.append("in/a.txt", "a\nb");
+  await route.start();
+  await route.skip(290);
+  expect([route.delivered, names()]).toEqual([["a"], ["a.txt"]]);
+
+  await route.wait(12);
+  expect([route.delivered, names()]).toEqual([["a", "b"], []]);
+});
+
+it("reads on in a file that it has deleted", async () => {
+  const { route, names } = await dropFolder();
+  using upload = new OpenAppender(route.path("in/a.csv"));
+  upload.append("id\n1\n");
+  await route.start();
+  await route.wait(13);
+  expect(names()).toEqual([]);
+
+  await route.skip(200);
+  upload.append("2\n3");
+  await route.wait(16);
+  upload.append("0\n");
+  await route.wait(2);
+  expect(route.delivered).toEqual([1, 2, 30].map((id) => `{"id":"${id}"}`));
+});
+
+it("reports no loss after a restart for a file that it has deleted", async () => {
+  const { route } = await dropFolder();
+  route.append("in/a.txt", "a\n");
+  await route.start();
+  await route.wait(13);
+  await route.stop();
+
+  route.append("in/a.txt", "a\nb\n");
+  await route.start();
+  await route.wait(2);
+  expect([route.delivered, route.warnings, route.losses]).toEqual([["a", "a", "b"], [], []]);
 });
 
 it("reads a file again that is uploaded again, and one that starts like a deleted one", async () => {

@@ -46,10 +46,10 @@ describe("null in CSV", () => {
     expect((await copy(text, options, options)).text).toBe(text);
   });
 
-  it("is reported if it is the only cell of a row and its marker is empty", async () => {
-    const { text, warnings } = await copy(jsonl({ a: null }, { a: "" }), RAW, EMPTY_MARKER);
-    expect(text).toBe('a\n""\n""\n');
-    expect(warnings).toEqual([expect.stringContaining("1 record(s) have null in the only column")]);
+  it("is rejected if it is the only cell of a row and its marker is empty", async () => {
+    const { text, accounting } = await copy(jsonl({ a: null }, { a: "" }), RAW, EMPTY_MARKER);
+    expect(text).toBe('a\n""\n');
+    expect(accounting).toMatchObject({ delivered: 1, deadLettered: 1 });
   });
 });
 
@@ -88,14 +88,14 @@ describe("a field that the first row lacks", () => {
     expect(await workspace.dir.read("out")).toBe("a\n1\n");
   });
 
-  it("is dropped, logged and counted with on_mismatch: warn", async () => {
+  it("is dropped with one warning with on_mismatch: warn", async () => {
     await using workspace = await Workspace.create();
     const context = workspace.context({ side: "output" });
     const sink = await workspace.sink({ path: "out", ...CSV, csv: { on_mismatch: "warn" } }, context);
     await sink.send(new Message('{"a":1}'));
     for (let n = 0; n < 12; n++) await sink.send(new Message('{"a":1,"b":2}'));
-    expect(context.log.at("warn").map((text) => /\d+ record/.exec(text)?.[0])).toEqual(["1 record", "10 record"]);
-    expect(sink.publisher.status!().details).toEqual({ dropped_fields: 12 });
+    expect(context.log.at("warn")).toEqual(['out: csv.on_mismatch: warn omits fields without a column, such as "b"']);
+    expect(await workspace.dir.read("out")).toBe(`a\n${"1\n".repeat(13)}`);
   });
 });
 
@@ -127,13 +127,13 @@ describe("a CSV file that is not UTF-8", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("is reported with its line by default", async () => {
-    expect((await copy(content, CSV, RAW)).warnings).toEqual([expect.stringMatching(/2 record.*line 4.*csv.encoding/)]);
-    expect((await copy(latin1("\xe4\n1\n"), CSV, RAW)).warnings).toEqual([expect.stringContaining("line 1")]);
+  it("fails at a header that is not UTF-8", async () => {
+    const { error } = await copy(latin1("\xe4\n1\n"), CSV, RAW);
+    expect(String(error)).toContain("(line 1): the line is not valid UTF-8");
   });
 
-  it("fails at that line with encoding: utf-8", async () => {
-    expect(await copy(content, { ...CSV, csv: { encoding: "utf-8" } }, RAW)).toMatchObject({
+  it("fails at that line by default", async () => {
+    expect(await copy(content, CSV, RAW)).toMatchObject({
       text: jsonl({ id: "0", name: "two\nlines" }),
       outcome: "failed",
       error: { message: "in, byte 22 (line 4): the line is not valid UTF-8" },
@@ -148,13 +148,43 @@ it("fails on bare CR line endings in CSV, and reads them with that delimiter", a
   expect((await copy('\r\n"a\rb"\r\n1\r\n', CSV, RAW)).text).toBe(jsonl({ "a\rb": "1" }));
 });
 
-it("logs and counts raw payloads that contain the delimiter", async () => {
-  await using workspace = await Workspace.create();
-  const context = workspace.context({ side: "output" });
-  const sink = await workspace.sink({ path: "out", ...RAW }, context);
-  await sink.send(...["a", "", "b\nc", "d\n", "e"].map((text) => new Message(text)));
-  expect(context.log.at("warn")).toEqual([expect.stringContaining("2 record(s) contain the delimiter")]);
-  expect(sink.publisher.status!().details).toEqual({ split_records: 2 });
+it.each(["a,b\n1,2\n3\n", "a,b\n1,2\n3,4,5\n"])("fails at the ragged row of %j", async (content) => {
+  expect(await copy(content, CSV, RAW)).toMatchObject({
+    text: jsonl({ a: "1", b: "2" }),
+    error: { code: "MQB_FORMATS_RAGGED_ROW" },
+  });
+});
+
+describe("a payload that is not one line", () => {
+  const messages = ["a", "", "<a>\n</a>", "d\r", '{"e":\n1}'].map((text) => new Message(text));
+
+  it("is rejected by a JSON Lines file, unless it is JSON", async () => {
+    await using workspace = await Workspace.create();
+    const sink = await workspace.sink({ path: "out", ...RAW, single_line_json: true });
+    expect(await sink.send(...messages)).toMatchObject([
+      { type: "accepted" },
+      { error: { code: "MQB_FORMATS_NOT_A_LINE" } },
+      { error: { code: "MQB_FORMATS_DELIMITER_IN_PAYLOAD" } },
+      { error: { code: "MQB_FORMATS_NOT_A_LINE" } },
+      { type: "accepted" },
+    ]);
+    expect(await workspace.dir.read("out")).toBe('a\n{"e":1}\n');
+  });
+
+  it("is written as its lines if its content type is NDJSON", async () => {
+    await using workspace = await Workspace.create();
+    const sink = await workspace.sink({ path: "out", ...RAW, single_line_json: true });
+    await sink.send(new Message('{"a":1}\n{"a":2}\n', new Map([["content-type", "application/x-ndjson"]])));
+    expect(await workspace.dir.read("out")).toBe('{"a":1}\n{"a":2}\n');
+  });
+
+  it("is written as it is with format: raw", async () => {
+    await using workspace = await Workspace.create();
+    const context = workspace.context({ side: "output" });
+    await (await workspace.sink({ path: "out", ...RAW }, context)).send(...messages);
+    expect(await workspace.dir.read("out")).toBe('a\n\n<a>\n</a>\nd\r\n{"e":\n1}\n');
+    expect(context.log.at("warn")).toEqual([]);
+  });
 });
 
 it.each(["a\ntoo long\nb\n", "a\nb\ntoo long"])("counts the record that on_oversize skips in %j", async (content) => {

@@ -16,6 +16,8 @@ export class FollowingRoute {
   readonly dir: TempDir;
   /** The payloads that were acknowledged, in order. */
   readonly delivered: string[] = [];
+  /** The messages of the losses that the source has reported. */
+  readonly losses: string[] = [];
   private readonly options: FileOptions;
   /** Has the store, the log and the clock of all runs. */
   private readonly shared: FakeContext;
@@ -62,7 +64,8 @@ export class FollowingRoute {
   /** Starts a run, or reconnects after `disconnect`, and reads what there is. */
   async start(drain?: OpenContext["drain"]): Promise<void> {
     const { baseDir, openStore, log, clock } = this.shared;
-    this.context ??= fakeContext({ baseDir, openStore, log, clock, drain, closing: () => this.closing });
+    const reportDropped = (_id: string, error: unknown): void => void this.losses.push((error as Error).message);
+    this.context ??= fakeContext({ baseDir, openStore, log, clock, drain, reportDropped, closing: () => this.closing });
     this.closing = undefined;
 
     const consumer = await file.input!.open(fileConfig.parse(this.options), this.context);

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
 import { ACK, Message, NACK } from "@mqb/core/plugin";
+import { disposeSession } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { ChunkPool } from "../src/source/follow/chunk-pool.ts";
 import { RegularInput } from "../src/source/follow/regular-input.ts";
@@ -58,6 +59,7 @@ describe("drains with a position", () => {
     await route.drain();
     expect(route.delivered).toEqual(expected);
     expect(route.warnings).toEqual([expect.stringContaining("was truncated or rewritten")]);
+    expect(route.losses).toEqual([]);
   });
 
   it.each(["a.txt", "a.json", "a.parquet"])("continue after the acknowledged part of a batch of %s", async (name) => {
@@ -120,6 +122,29 @@ describe("drains with a position", () => {
     await route.drain();
     await route.drain();
     expect(route.warnings).toEqual([expect.stringMatching(/^in\/a\.log is gone.*the first 1 record/)]);
+    expect(route.losses).toEqual([]);
+  });
+
+  it("report the loss of a file that is gone before its records were acknowledged", async () => {
+    await using workspace = await Workspace.create();
+    fs.mkdirSync(workspace.dir.file("in"));
+    const path = await workspace.dir.write("in/a.log", "a\nb\n");
+    const options = { path: "in/", format: "raw", group_id: "g", checkpoint_store: "memory:positions" } as const;
+    const firstRun = workspace.context({ drain: {} });
+    const first = await workspace.source(options, firstRun);
+    expect(await first.take(1)).toEqual(["a"]);
+    await first.close();
+    await disposeSession(firstRun.session);
+
+    fs.rmSync(path);
+    const losses: unknown[] = [];
+    const context = workspace.context({
+      drain: {},
+      openStore: firstRun.openStore,
+      reportDropped: (_, error) => void losses.push(error),
+    });
+    expect(await (await workspace.source(options, context)).drain()).toEqual([]);
+    expect(losses).toMatchObject([{ code: "MQB_FILE_RECORDS_LOST" }]);
   });
 
   it.each(["link.txt", "b.part"])("fail at %s, which a continuous route skips", async (name) => {

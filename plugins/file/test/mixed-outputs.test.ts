@@ -49,21 +49,19 @@ describe("an output to a file with different settings", () => {
     expect(await first.send(new Message('{"a":1}'))).toBeUndefined();
   });
 
-  it.each<[string, FileOptions, string]>([
-    ["rows", { path: "out", format: "csv" }, "a,b"],
-    ["raw records", { path: "out", format: "raw" }, "last"],
-    ["envelopes", { path: "out", delimiter: "||" }, "{}|"],
-  ])("warns once before appending %s to an unterminated record", async (_, config, content) => {
+  it.each<[FileOptions, string, string]>([
+    [{ path: "out", format: "csv" }, "a,b", "a,b\n1,2\n1,2\n"],
+    [{ path: "out", format: "csv" }, "a,b\n1,10", "a,b\n1,10\n1,2\n1,2\n"],
+    [{ path: "out", format: "csv" }, "a,b\n1,10\n", "a,b\n1,10\n1,2\n1,2\n"],
+    [{ path: "out", format: "raw", delimiter: "||" }, "{}|", '{}||{"a":1,"b":2}||{"a":1,"b":2}||'],
+  ])("%o continues %j with a new record", async (config, before, after) => {
     await using workspace = await Workspace.create();
-    const warnings = async (text: string): Promise<string[]> => {
-      await workspace.dir.write("out", text);
-      const context = workspace.context({ side: "output" });
-      const sink = await workspace.sink(config, context);
-      for (let n = 0; n < 3; n++) await sink.send(new Message('{"a":1,"b":2}'));
-      await sink.close();
-      return context.log.entries.filter(({ level }) => level === "warn").map(({ message }) => message);
-    };
-    expect(await warnings(content)).toEqual([expect.stringContaining("does not end with the delimiter")]);
-    expect(await warnings(`${content}${config.delimiter ?? "\n"}`)).toEqual([]);
+    await workspace.dir.write("out", before);
+    const context = workspace.context({ side: "output" });
+    const sink = await workspace.sink(config, context);
+    for (let count = 0; count < 2; count++) await sink.send(new Message('{"a":1,"b":2}'));
+
+    expect(await workspace.dir.read("out")).toBe(after);
+    expect(context.log.at("warn")).toEqual([]);
   });
 });

@@ -124,7 +124,7 @@ describe("format: parquet", () => {
     await dir.write("typed.jsonl", '{"id":1,"price":"1.5","o":{"at":"2024-01-02 03:04:05"}}\n{"id":2,"price":1.555}\n');
     const input = { path: "typed.jsonl", format: "raw" };
     const typed = { ...PARQUET, path: "typed.parquet" };
-    expect((await copy(input, { ...typed, schema })).accounting).toMatchObject({ delivered: 1, dropped: 1 });
+    expect((await copy(input, { ...typed, schema })).accounting).toMatchObject({ delivered: 1, deadLettered: 1 });
     await expect(copy(input, { ...typed, schema: { price: "string" } })).rejects.toSatisfy((error) =>
       describeError(error).includes("the existing data has decimal(4,2)"),
     );
@@ -138,14 +138,14 @@ describe("format: parquet", () => {
 
   it("rejects a payload that is not an object and keeps the rest", async () => {
     const { write, read } = await setUp();
-    expect((await write('{"a":1}', "text", '{"a":2}')).accounting).toMatchObject({ delivered: 2, dropped: 1 });
+    expect((await write('{"a":1}', "text", '{"a":2}')).accounting).toMatchObject({ delivered: 2, deadLettered: 1 });
     expect(await read()).toEqual(['{"a":1}', '{"a":2}']);
   });
 
   it("writes a valid file for an empty input, but none if every row is rejected", async () => {
     const { dir, write, read } = await setUp();
     await write("text");
-    expect(await readdir(dir.path)).toEqual(["in.jsonl"]);
+    expect(await readdir(dir.path)).toEqual([".mqb", "in.jsonl"]);
     await write();
     expect(await read()).toEqual([]);
   });

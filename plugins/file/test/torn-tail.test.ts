@@ -38,26 +38,26 @@ it("truncates a write without any complete record", async () => {
 it("retains an unterminated record that has no mark", async () => {
   await using workspace = await Workspace.create();
   writeFileSync(join(workspace.dir.path, "out.jsonl"), "one\ntw");
-  expect(await after(workspace)).toBe("one\ntwnext\n");
+  expect(await after(workspace)).toBe("one\ntw\nnext\n");
 });
 
 it("retains a finished write and later appends", async () => {
   await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "two\nthree\nby hand", 10);
-  expect(await after(workspace)).toBe("one\ntwo\nthree\nby handnext\n");
+  expect(await after(workspace)).toBe("one\ntwo\nthree\nby hand\nnext\n");
 });
 
 it("does not truncate a live process's write", async () => {
   await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "tw", 20, process.ppid);
-  expect(await after(workspace)).toBe("one\ntwnext\n");
+  expect(await after(workspace)).toBe("one\ntw\nnext\n");
 });
 
 it("ignores an invalid mark", async () => {
   await using workspace = await Workspace.create();
   simulateCrash(workspace.dir.path, "one\n", "tw", 20);
   writeFileSync(join(workspace.dir.path, ".out.jsonl.mqb-tail"), `{"pid":-1,"size":"0"}`);
-  expect(await after(workspace)).toBe("one\ntwnext\n");
+  expect(await after(workspace)).toBe("one\ntw\nnext\n");
 });
 
 it("the mark exists while the file is open and is removed on close", async () => {

@@ -23,14 +23,15 @@ async function warnings(compression: (typeof CODECS)[number], between: (path: st
   return logged;
 }
 
-it.each(CODECS)("warns when appending to a truncated %s file", async (codec) => {
+it.each(CODECS)("refuses to append to a truncated %s file", async (codec) => {
   for (const bytes of [1, 5, 1500]) {
     const truncate = (path: string, batch: number): void => {
       if (batch === 2) truncateSync(path, readFileSync(path).length - bytes);
     };
-    expect(await warnings(codec, truncate), `${bytes} bytes cut off`).toEqual([
-      expect.stringMatching(new RegExp(`^out was cut off within ${codec} data: appended data will be unreadable`)),
-    ]);
+    await expect(warnings(codec, truncate), `${bytes} bytes cut off`).rejects.toMatchObject({
+      kind: "config",
+      message: expect.stringContaining(`cut off within ${codec} data, so appended data would be unreadable`) as string,
+    });
   }
 });
 

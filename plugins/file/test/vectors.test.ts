@@ -25,6 +25,14 @@ const CSV_SINK_OPTIONS: Readonly<Record<string, string>> = {
   "058-csv-out-single-empty": '"null": "null"',
 };
 
+/** Runs in which mq-bridge changes or joins records, with what mqb does instead. */
+const DIFFERENCES: Readonly<
+  Record<string, { readonly exitCode: number; readonly file: string; readonly text: string }>
+> = {
+  "037-csv-in-invalid-utf8": { exitCode: 1, file: "out.jsonl", text: "" },
+  "054-csv-out-existing-no-newline": { exitCode: 0, file: "out.csv", text: "a,b\n1,2\n" },
+};
+
 const names = (await readdir(vectors)).sort();
 
 describe("recorded runs of mq-bridge", () => {
@@ -41,7 +49,10 @@ describe("recorded runs of mq-bridge", () => {
     if (options) document = document.replace("format: csv", `format: csv, csv: { ${options} }`);
     const { routes } = parse(document) as { routes: Record<string, unknown> };
 
-    expect(await run(routes["r"], dir.path), "exit code").toBe(vector.exit_code);
+    const difference = DIFFERENCES[name];
+    expect(await run(routes["r"], dir.path), "exit code").toBe(difference?.exitCode ?? vector.exit_code);
+    if (difference) return expect(await dir.read(difference.file)).toBe(difference.text);
+
     for (const [output, { compare, expected }] of Object.entries(vector.outputs)) {
       const [received, want] = await Promise.all([readFile(dir.file(output)), readFile(new URL(expected!, source))]);
       if (compare === "exact") expect(received.toString("latin1"), output).toBe(want.toString("latin1"));

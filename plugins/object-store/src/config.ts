@@ -82,7 +82,11 @@ const options = z.strictObject({
   single_line_json: z
     .boolean()
     .nullish()
-    .meta(output("With `format: raw`, writes each JSON payload on one line. Default: true for the extension `jsonl`.")),
+    .meta(
+      output(
+        "With `format: raw`, writes each JSON payload on one line, and rejects any other payload that is empty or contains the delimiter. Default: true for the extension `jsonl`.",
+      ),
+    ),
   infer_types: inferTypesConfig,
   idempotency: z
     .boolean()

@@ -3,6 +3,7 @@ import {
   hasPositions,
   openWriter,
   withInferredTypes,
+  withJsonCells,
   writeCapabilities,
   writeModeOf,
 } from "@mqb/dataset";
@@ -43,7 +44,8 @@ export const sink: Sink<Config, Client> = {
             await connection.release();
           }
         };
-        return withInferredTypes({ ...writer, close: once(close) }, options, context);
+        const publisher = withJsonCells({ ...writer, close: once(close) }, options.format, context);
+        return withInferredTypes(publisher, options, context);
       },
       (late) => late.close(),
     ),

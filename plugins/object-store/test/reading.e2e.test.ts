@@ -1,4 +1,5 @@
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { setTimeout } from "node:timers/promises";
 import { checkpointKey } from "@mqb/sdk";
 import { expect, it, onTestFinished } from "vitest";
 import { setUp } from "./helpers.ts";
@@ -31,6 +32,20 @@ it("completes a resumed drain whose objects have expired", async () => {
   await read(RESUMING);
   await rm(dir.file("root/a"));
   expect(await read(RESUMING)).toMatchObject({ outcome: "completed", lines: [] });
+});
+
+it("counts the objects that appear after late_window_ms as dropped, once", async () => {
+  const { dir, put, read } = await store();
+  const config = { ...RESUMING, late_window_ms: 1000 };
+  await mkdir(dir.file("late"));
+  await Promise.all(["a", "b"].map((name) => writeFile(dir.file(`late/${name}`), name)));
+  await setTimeout(1100);
+  await put("c");
+  await read(config);
+
+  await rename(dir.file("late"), dir.file("root/late"));
+  expect(await read(config)).toMatchObject({ lines: [], accounting: { dropped: 2 } });
+  expect(await read(config)).toMatchObject({ lines: [], accounting: { dropped: 0 } });
 });
 
 it("reconnects when a new folder changes the type of a described partition column", async () => {

@@ -1,7 +1,7 @@
 import { formatOf, isEnvelope } from "@mqb/formats";
 import { errors, type MessageBatch, Mutex, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
-import { Losses } from "../losses.ts";
+import { warnOnce } from "../warn-once.ts";
 import { describeCsv } from "./file-decoder.ts";
 import { MergedDescription } from "./merge-descriptions.ts";
 import type { ReadOptions } from "./options.ts";
@@ -23,7 +23,7 @@ export class DatasetColumns<File extends { readonly name: string }> {
   private readonly target: string;
   private readonly options: ReadOptions;
   private readonly describeFile: DescribeFile<File>;
-  private readonly losses: Losses;
+  private readonly context: Pick<OpenContext, "session" | "log">;
   private readonly partitions: Partitions;
   private readonly description = new MergedDescription();
   private readonly describing = new Mutex();
@@ -40,7 +40,7 @@ export class DatasetColumns<File extends { readonly name: string }> {
     this.target = target;
     this.options = options;
     this.describeFile = describeFile;
-    this.losses = new Losses(target, context);
+    this.context = context;
     this.partitions = context.session.ensure(PARTITIONS, () => new Partitions());
   }
 
@@ -82,15 +82,14 @@ export class DatasetColumns<File extends { readonly name: string }> {
   /** Returns a function that adds the partition values of `folder` to the records of the file `name`. */
   fieldAdder(name: string, folder: string): (batch: MessageBatch, format: ReadOptions["format"]) => MessageBatch {
     const fields = this.partitions.fieldsOf(folder);
-    const describe = () =>
-      `such as one in ${name} are not JSON objects and get no partition fields; source_metadata adds their path`;
+    const warning = `${this.target}: records of ${name} are not JSON objects and get no partition fields; source_metadata adds their path`;
 
     return (original, format) => {
       // An envelope holds a whole message, whose payload may be signed or encrypted.
       if (!fields || (format !== "parquet" && isEnvelope(formatOf(format)))) return original;
 
       const { batch, others } = fields.addTo(original);
-      if (others > 0) this.losses.add("without_partition_fields", others, describe);
+      if (others > 0) warnOnce(this.context, "no partition fields", warning);
       return batch;
     };
   }

@@ -7,9 +7,9 @@ import {
   looksSealed,
   type RecordDecoder,
 } from "@mqb/formats";
-import { errors, freshId, type OpenContext, sessionKey } from "@mqb/sdk";
+import { errors, freshId, type OpenContext } from "@mqb/sdk";
 import { datasetErrors } from "../errors.ts";
-import { Losses } from "../losses.ts";
+import { warnOnce } from "../warn-once.ts";
 import type { ReadOptions, RecordSettings } from "./options.ts";
 import { type Unwrap, UnwrappingDecoder } from "./unwrap.ts";
 
@@ -21,9 +21,6 @@ const SIGNATURES = [
   ["BZh91AY&", ".bz2"],
   ["Obj\x01", ".avro"],
 ] as const;
-const OMISSION_REPORTED = sessionKey<boolean>("fields around the records reported");
-const NULL_TEXT_REPORTED = sessionKey<boolean>("null text reported");
-const BACKSLASH_NULL_REPORTED = sessionKey<boolean>("backslash null reported");
 
 /** The options of a decoder, except for those of its position. */
 export interface FileDecoderOptions extends Omit<DecoderOptions, "offset" | "header"> {
@@ -43,18 +40,17 @@ export function decoderOptions(
   settings: RecordSettings,
   context: Pick<OpenContext, "log" | "session">,
 ): FileDecoderOptions {
-  const { log, session } = context;
+  const { log } = context;
   const { path, records_at: at } = config;
   const { format } = settings;
   const onOmitted: Unwrap["onOmitted"] = (pointer, fields) => {
-    if (session.get(OMISSION_REPORTED)) return;
-    session.set(OMISSION_REPORTED, true);
-    log.warn(
+    warnOnce(
+      context,
+      "omitted fields",
       `${path}: the records are the items of ${pointer}, so ${fields.join(", ")} is not copied; ?records_at= copies the whole object as one record`,
     );
   };
   const unwraps = format === "json_array" || (format === "raw" && (at !== "auto" || !config.infer_format));
-  const losses = new Losses(path, context);
   return {
     format,
     unwrap: at && unwraps ? { at, isPipe: path === "/dev/stdin", onOmitted } : undefined,
@@ -63,16 +59,18 @@ export function decoderOptions(
         `${path}: the column "${column}" has both text and converted numbers or dates; csv.text=${column} keeps it as written`,
       ),
     onNullText: (text) => {
-      if (session.get(NULL_TEXT_REPORTED)) return;
-      session.set(NULL_TEXT_REPORTED, true);
-      log.warn(
+      warnOnce(
+        context,
+        "null text",
         `${path}: cells with ${text} are read as text; if they mean null, add '?csv.null_values=${text}' to the source`,
       );
     },
     onBackslashNull: () => {
-      if (session.get(BACKSLASH_NULL_REPORTED)) return;
-      session.set(BACKSLASH_NULL_REPORTED, true);
-      log.warn(`${path}: unquoted cells with \\N are read as null; if they are text, add '?csv.null=' to the source`);
+      warnOnce(
+        context,
+        "backslash null",
+        `${path}: unquoted cells with \\N are read as null; if they are text, add '?csv.null=' to the source`,
+      );
     },
     delimiter: settings.delimiter,
     recordStart: config.record_start == null ? undefined : new RegExp(config.record_start),
@@ -90,20 +88,8 @@ export function decoderOptions(
     onRagged: ({ kind, count, columns, before }) => {
       const what =
         kind === "short" ? "too few fields; the missing ones are empty" : "too many fields; the extra ones are dropped";
-      losses.add(
-        `${kind}_rows`,
-        count,
-        () => `before byte ${before} have ${what} (${columns} columns; is csv.separator right?)`,
-      );
-    },
-    onInvalidUtf8: (count, { offset, line }) => {
-      const where = line === undefined ? `byte ${offset}` : `line ${line}`;
-      losses.add(
-        "invalid_utf8",
-        count,
-        () =>
-          `contain invalid UTF-8 (see ${where}), which is replaced by U+FFFD; set csv.encoding, for example to windows-1252`,
-      );
+      const rows = `${count} row(s) before byte ${before}`;
+      warnOnce(context, `${kind} rows`, `${path}: ${rows} have ${what} (${columns} columns; is csv.separator right?)`);
     },
   };
 }

@@ -99,11 +99,10 @@ export function settingsOf(options: FormatOptions, cipher: AtRestCipher | undefi
 }
 
 /**
- * A format that follows from a name is not bound to the defaults of mq-bridge: nulls and nested objects survive a round
- * trip, and a row that cannot be read exactly fails the route.
+ * A format that follows from a name is not bound to the defaults of mq-bridge: nulls and nested objects survive a round trip.
  */
 const LOSSLESS_CSV = {
-  input: { null: "", separator: "auto", encoding: "utf-8", on_ragged: "fail" },
+  input: { null: "", separator: "auto" },
   output: { nested: "json" },
 } as const;
 

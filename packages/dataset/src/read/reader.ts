@@ -1,8 +1,7 @@
 import { requireCodec } from "@mqb/codecs";
-import { batchOf, type CursorReader, isMqbError, type OpenContext, type Page } from "@mqb/sdk";
+import { batchOf, type CursorReader, freshId, isMqbError, type OpenContext, type Page } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import { datasetErrors } from "../errors.ts";
-import { Losses } from "../losses.ts";
 import { ignoring } from "../status.ts";
 import { DatasetColumns } from "./columns.ts";
 import { FileDecoder, type Records } from "./file-decoder.ts";
@@ -43,7 +42,6 @@ export class DatasetReader implements CursorReader {
   private readonly context: OpenContext;
   private readonly target: string;
   private readonly decoder: FileDecoder;
-  private readonly losses: Losses;
   private readonly columns: DatasetColumns<DataFile>;
   private pages: AsyncGenerator<FilePage, undefined> | undefined;
   private position: string | undefined;
@@ -66,7 +64,6 @@ export class DatasetReader implements CursorReader {
     this.context = context;
     this.target = dataset.root + dataset.path;
     this.decoder = new FileDecoder(dataset.bucket, options, context);
-    this.losses = new Losses(this.target, context);
     this.columns = new DatasetColumns(this.target, options, context, (file, partitions) =>
       this.describeFile(file, partitions),
     );
@@ -130,7 +127,7 @@ export class DatasetReader implements CursorReader {
 
   details(): Record<string, unknown> {
     const { files, filesLeft } = this.counts;
-    return { ...this.losses.counts, files, files_done: files - filesLeft, skipped_objects: this.skipped };
+    return { files, files_done: files - filesLeft, skipped_objects: this.skipped };
   }
 
   progress(): { position: number; total: number } {
@@ -162,11 +159,9 @@ export class DatasetReader implements CursorReader {
     const start =
       "files" in selection ? Number.MAX_SAFE_INTEGER : windowStart(files, this.listedAt, selection.windowMs);
     const pass = new Pass(position, files, start);
-    if (pass.missed > 0) {
-      context.log.warn(
-        `${target}: ${pass.missed} object(s) are NOT read, because they appeared more than late_window_ms after their modification time; raise late_window_ms, and upload them again or reset the checkpoint`,
-      );
-    }
+    const { missed: count } = pass;
+    if (count > 0) context.reportDropped(freshId(), datasetErrors.LATE_OBJECTS({ target, count }), count);
+
     if (pass.remembered > LARGE_POSITION && !this.warnedAboutSize) {
       this.warnedAboutSize = true;
       context.log.warn(`${target}: the checkpoint lists ${pass.remembered} objects; lower late_window_ms to shrink it`);

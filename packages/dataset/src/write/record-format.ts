@@ -8,7 +8,6 @@ import {
   formatErrors,
   formatOf,
   JSON_ARRAY,
-  type OnLoss,
   parseDelimiter,
 } from "@mqb/formats";
 import { codeOf, type MessageBatch } from "@mqb/sdk";
@@ -21,7 +20,7 @@ export interface RecordOptions {
   readonly single_line_json?: boolean | null | undefined;
 }
 
-/** A batch that has been encoded as a whole, to find the invalid messages and to count losses. */
+/** A batch that has been encoded as a whole, to find the invalid messages. */
 interface PreparedRecords extends PreparedBatch, EncodedBatch {
   readonly batch: MessageBatch;
   readonly columns?: readonly string[] | undefined;
@@ -37,21 +36,19 @@ const NO_CHUNKS: readonly Buffer[] = [];
  */
 export function openRecordFormat(
   options: RecordOptions,
-  onLoss: OnLoss,
+  onDroppedField: (key: string) => void,
   sharesColumns: boolean,
   state: string | undefined,
 ): FileFormat {
   const format = formatOf(options.format as FormatName);
-  if (format === "csv") return csvFormat(options, onLoss, sharesColumns, state);
-  const create = (report?: OnLoss) =>
-    createEncoder(format, parseDelimiter(options.delimiter)!, report, options.single_line_json === true);
-  const [counting, silent] = [create(onLoss), create()];
+  if (format === "csv") return csvFormat(options, onDroppedField, sharesColumns, state);
+  const encoder = createEncoder(format, parseDelimiter(options.delimiter)!, options.single_line_json === true);
   const encode = (prepared: PreparedBatch, indices: Uint32Array): readonly Buffer[] => {
     const { batch, chunks } = prepared as PreparedRecords;
-    return isWhole(prepared, indices) ? chunks : silent.encode(batch.select(indices)).chunks;
+    return isWhole(prepared, indices) ? chunks : encoder.encode(batch.select(indices)).chunks;
   };
   return {
-    prepare: async (batch): Promise<PreparedRecords> => ({ batch, ...counting.encode(batch) }),
+    prepare: async (batch): Promise<PreparedRecords> => ({ batch, ...encoder.encode(batch) }),
     create() {
       if (format !== "json_array") return recordFile(encode);
       let hasItems = false;
@@ -65,21 +62,26 @@ export function openRecordFormat(
   };
 }
 
-function csvFormat(options: RecordOptions, onLoss: OnLoss, sharesColumns: boolean, state?: string): FileFormat {
+function csvFormat(
+  options: RecordOptions,
+  onDroppedField: (key: string) => void,
+  sharesColumns: boolean,
+  state?: string,
+): FileFormat {
   const settings = { csv: csvSettings(options.csv ?? undefined), delimiter: parseDelimiter(options.delimiter)! };
-  const [counting, silent] = [new CsvEncoder({ ...settings, onLoss }), new CsvEncoder(settings)];
+  const encoder = new CsvEncoder({ ...settings, onDroppedField });
   const isShared = sharesColumns && settings.csv.columns.length === 0;
   const parse = (text: string | undefined) => (text === undefined ? undefined : (JSON.parse(text) as string[]));
   let shared: readonly string[] | undefined = isShared ? parse(state) : undefined;
   /** Returns the columns that the batch needs. A field without a column adds one. */
   const widened = (batch: MessageBatch, columns: readonly string[]): readonly string[] => {
-    const { rejected } = silent.encode(batch, { columns, empty: false });
+    const { rejected } = encoder.encode(batch, { columns, empty: false });
     if (!rejected.some(({ error }) => codeOf(error) === formatErrors.CSV_NEW_COLUMN.code)) return columns;
-    return union(columns, silent.encode(batch, { columns: undefined, empty: false }).columns);
+    return union(columns, encoder.encode(batch, { columns: undefined, empty: false }).columns);
   };
   return {
     async prepare(batch): Promise<PreparedRecords> {
-      const encoded = counting.encode(batch, { columns: shared && widened(batch, shared), empty: false });
+      const encoded = encoder.encode(batch, { columns: shared && widened(batch, shared), empty: false });
       if (isShared) shared = encoded.columns ?? shared;
       return { batch, ...encoded };
     },
@@ -89,7 +91,7 @@ function csvFormat(options: RecordOptions, onLoss: OnLoss, sharesColumns: boolea
         const { batch, chunks, columns } = prepared as PreparedRecords;
         header ??= JSON.stringify(columns);
         if (!empty && isWhole(prepared, indices)) return chunks;
-        return silent.encode(batch.select(indices), { columns, empty }).chunks;
+        return encoder.encode(batch.select(indices), { columns, empty }).chunks;
       };
       const accepts = (prepared: PreparedBatch): boolean =>
         header === undefined || header === JSON.stringify((prepared as PreparedRecords).columns);

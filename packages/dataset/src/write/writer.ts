@@ -17,7 +17,7 @@ import {
 import type { FieldWatch } from "@mqb/sdk/unstable";
 import { type Bucket, STATE_FOLDER } from "../bucket.ts";
 import { fileExtension } from "../folder-format.ts";
-import { Losses } from "../losses.ts";
+import { warnOfDroppedField } from "../warn-once.ts";
 import { BatchFiles } from "./batch-files.ts";
 import { withChangeColumns } from "./change-columns.ts";
 import { DataFile } from "./data-file.ts";
@@ -61,7 +61,6 @@ export interface WriterSetup {
 export async function openWriter(setup: WriterSetup, context: OpenContext): Promise<Publisher> {
   const { bucket, prefix, isLocal, target, mode, options, hasDates = false } = setup;
   const closing = new AbortScope();
-  const losses = new Losses(target, context);
   const packing: Packing = {
     compression: options.format === "parquet" || options.compression === "none" ? undefined : options.compression,
     cipher: openEncryption(options.encryption, context),
@@ -96,7 +95,7 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     createFile: (format) => new DataFile(format, packer, spoolDirectory),
     plan: (batch, outcomes, signal) => planner.plan(batch, outcomes, signal),
   };
-  const openFormat = formatOpener(setup, output, folders, losses, spoolDirectory);
+  const openFormat = formatOpener(setup, output, folders, spoolDirectory);
   const planner = new Planner(output, folders, openFormat);
   const files = await openFiles(setup, output, openFormat).catch((error: unknown) => {
     throw setup.classify(error);
@@ -132,7 +131,7 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
     }),
     status() {
       const error = closing.signal.aborted ? errors.CLOSED({ target }) : (files.retriedError ?? lastError);
-      const details = { ...losses.counts, duplicates };
+      const details = { duplicates };
       return { healthy: !error, target, details, ...(error && { error: describeError(error) }) };
     },
   };
@@ -158,11 +157,10 @@ function formatOpener(
   { mode, options }: WriterSetup,
   output: Output,
   folders: Folders,
-  losses: Losses,
   spoolDirectory: string,
 ): OpenFormat {
   const { context, prefix, root, extension } = output;
-  const isJsonLines = options.single_line_json === true || isJsonLinesPath(`file.${options.extension}`);
+  const isJsonLines = options.single_line_json ?? isJsonLinesPath(`file.${options.extension}`);
   const records = { ...options, single_line_json: isJsonLines };
   const isRolling = mode === "rolling";
   const hasRows =
@@ -186,7 +184,8 @@ function formatOpener(
         : new SharedFormat(await open(undefined));
     }
     const open = (state?: string): FileFormat => {
-      const format = openRecordFormat(records, losses.add, isRolling || mode === "single", state);
+      const onDroppedField = warnOfDroppedField(output.target, context);
+      const format = openRecordFormat(records, onDroppedField, isRolling || mode === "single", state);
       return addsChangeColumns ? { ...format, prepare: (batch) => format.prepare(withChangeColumns(batch)) } : format;
     };
     return options.format === "csv" && isRolling

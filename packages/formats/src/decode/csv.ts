@@ -122,12 +122,11 @@ export class CsvDecoder implements RecordDecoder {
     this.checksColumns = false;
     const fatal = this.firstFatalRow(slab);
     if (fatal) return this.rowsBefore(fatal, slab, stamp);
-    const { onRagged, onInvalidUtf8 } = this.options;
+    const { onRagged } = this.options;
     for (const kind of ["short", "long"] as const) {
       if (slab[kind] > 0)
         onRagged?.({ kind, count: slab[kind], columns: this.reader.columns!.length, before: slab.offset });
     }
-    if (slab.firstInvalid) onInvalidUtf8?.(slab.invalid, slab.firstInvalid);
     if (this.checksNulls && slab.count > 0)
       this.checkNulls(slab.bytes.subarray(slab.starts[0], slab.ends[slab.count - 1]));
     const { bytes } = slab;
@@ -161,8 +160,8 @@ export class CsvDecoder implements RecordDecoder {
   }
 
   private firstFatalRow({ ragged: [ragged], firstInvalid }: CsvSlab): FatalRow | undefined {
-    const { source, csv } = this.options;
-    if (firstInvalid && csv.encoding === "utf-8" && !(ragged && ragged.index < firstInvalid.index))
+    const { source } = this.options;
+    if (firstInvalid && !(ragged && ragged.index < firstInvalid.index))
       return { index: firstInvalid.index, error: formatErrors.INVALID_UTF8({ source, ...firstInvalid }) };
     if (!ragged) return undefined;
     const columns = this.reader.columns!.length;

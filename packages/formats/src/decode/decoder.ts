@@ -68,11 +68,6 @@ export interface DecoderOptions {
   readonly onNullText?: (text: string) => void;
   /** With `csv.backslash_null`: called once if the input has such a cell, which other writers mean as text. */
   readonly onBackslashNull?: () => void;
-  /** Called per batch in which invalid UTF-8 was replaced, with the location of the first such row. */
-  readonly onInvalidUtf8?: (
-    count: number,
-    first: { readonly offset: number; readonly line: number | undefined },
-  ) => void;
 }
 
 export interface CsvStreamHeader {

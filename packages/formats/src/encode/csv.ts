@@ -4,10 +4,10 @@ import { BufferPool } from "@mqb/core/unstable";
 import { type CsvRejection, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
+import { findSharedColumn, mayShareColumn, withJsonNulls } from "./csv-values.ts";
 import {
   type EncodedBatch,
   NONE_REJECTED,
-  type OnLoss,
   POOLED_OUTPUTS,
   payloadAt,
   payloadsOf,
@@ -15,8 +15,6 @@ import {
 } from "./encoder.ts";
 
 const BOM = Buffer.from("\ufeff");
-/** Metadata key that SQL inputs set if a column holds the JSON value `null` rather than SQL NULL. */
-const JSON_NULLS = "mqb.sql.json_nulls";
 
 /** The current state of the target file or object. */
 export interface CsvTarget {
@@ -34,7 +32,8 @@ export interface EncodedRows extends EncodedBatch {
 export interface CsvEncoderOptions {
   readonly csv: CsvSettings;
   readonly delimiter: Uint8Array;
-  readonly onLoss?: OnLoss;
+  /** Called for each batch of which `on_mismatch: warn` omits a field. */
+  readonly onDroppedField?: (key: string) => void;
 }
 
 interface Rows {
@@ -55,23 +54,23 @@ export class CsvEncoder {
     nullMarker?: string;
     backslashNull: boolean;
   };
-  private readonly onLoss: OnLoss | undefined;
+  private readonly onDroppedField: CsvEncoderOptions["onDroppedField"];
   private readonly pool = new BufferPool(POOLED_OUTPUTS);
   private rows: JsonToCsv | undefined;
 
-  constructor({ csv, delimiter, onLoss }: CsvEncoderOptions) {
+  constructor({ csv, delimiter, onDroppedField }: CsvEncoderOptions) {
     this.csv = csv;
     this.nested = csv.nested ?? "flatten";
     this.preservesFields = csv.onMismatch === undefined && csv.columns.length === 0;
     const { separator = 44, quote = 34 } = kernelDialect(csv, delimiter);
     this.dialect = { separator, quote, delimiter, backslashNull: csv.backslashNull };
     if (csv.nullMarker !== undefined) this.dialect.nullMarker = csv.nullMarker;
-    this.onLoss = onLoss;
+    this.onDroppedField = onDroppedField;
   }
 
   /** @throws A `config` error if the configured columns cannot be written. */
   encode(batch: MessageBatch, target: CsvTarget): EncodedRows {
-    const payloads = payloadsOf(batch);
+    const payloads = withJsonNulls(batch);
     let columns = target.columns ?? this.chooseColumns(payloads);
     if (columns === undefined) return { chunks: [], rejected: this.rejectAll(payloads), columns: undefined };
     let result = this.writer(columns).encode(payloads);
@@ -81,7 +80,6 @@ export class CsvEncoder {
     }
     const { chunk, rejected } = this.finishRows(payloads, columns, result);
     if (chunk === undefined) return { chunks: [], rejected, columns: undefined };
-    this.reportJsonNulls(batch, payloads, rejected);
     const chunks = [chunk];
     if (target.empty && this.csv.header) {
       const header = this.headerOf(columns);
@@ -135,17 +133,20 @@ export class CsvEncoder {
 
   /** Applies the mismatch policy to a first encoding of the batch. */
   private finishRows(payloads: Payloads, columns: readonly string[], first: CsvRows): Rows {
-    const excluded = this.excluded(payloads, columns, first);
-    const out = new Set(excluded.map((item) => item.index));
+    const mismatched = this.excluded(payloads, columns, first);
+    const out = new Set(mismatched.map((item) => item.index));
+    const unreadable = this.unreadable(payloads, columns, first).filter(({ index }) => !out.has(index));
+    for (const { index } of unreadable) out.add(index);
+
     const included =
       out.size > 0 ? payloads.starts.map((_, index) => index).filter((index) => !out.has(index)) : undefined;
     const written = included ? selectPayloads(payloads, included) : payloads;
     const result = included ? this.writer(columns).encode(written) : first;
-    this.reportLosses(written, columns, result);
+    if (result.unknown > 0 && this.csv.columns.length === 0) this.reportDroppedField(written, columns);
     const others = result.rejected.map((item) =>
       rejection({ ...item, index: included?.[item.index] ?? item.index }, columns),
     );
-    const rejected = [...excluded, ...others].sort((a, b) => a.index - b.index);
+    const rejected = [...mismatched, ...unreadable, ...others].sort((a, b) => a.index - b.index);
     return { chunk: result.count === 0 ? undefined : result.bytes, rejected };
   }
 
@@ -169,37 +170,39 @@ export class CsvEncoder {
     return NONE_REJECTED;
   }
 
-  private reportLosses(payloads: Payloads, columns: readonly string[], result: CsvRows): void {
-    const { onLoss, csv } = this;
-    if (!onLoss) return;
-    if (result.missing > 0) onLoss("missing_fields", result.missing, () => "lack columns, which are written as null");
-    if (result.unknown > 0 && csv.onMismatch === "warn" && csv.columns.length === 0) {
-      const key = result.firstMismatch?.key;
-      const example = key === undefined ? "" : `, such as ${JSON.stringify(key.slice(0, 60))}`;
-      onLoss("dropped_fields", result.unknown, () => `have fields without a column${example}, which are dropped`);
-    }
-    // An empty line is not a record, so the only cell of a row is always quoted.
-    if (columns.length > 1 || this.dialect.nullMarker !== "" || !this.hasEmptyRow(result.bytes, columns)) return;
-    let nulls = 0;
+  private reportDroppedField(payloads: Payloads, columns: readonly string[]): void {
+    if (this.csv.onMismatch !== "warn") return;
+
+    const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++) {
-      const present = jsonColumns(payloadAt(payloads, index), this.nested, new Set(columns), "omit");
-      if (present?.includes(columns[0]!) === false) nulls++;
+      const key = jsonColumns(payloadAt(payloads, index), this.nested, known)?.find((name) => !known.has(name));
+      if (key === undefined) continue;
+
+      this.onDroppedField?.(key);
+      return;
     }
-    if (nulls > 0)
-      onLoss(
-        "null_as_empty",
-        nulls,
-        () => "have null in the only column, which is written as an empty string; set csv.null",
-      );
   }
 
-  private reportJsonNulls(batch: MessageBatch, payloads: Payloads, rejected: readonly RejectedRecord[]): void {
-    if (!this.onLoss || !containsNull(payloads)) return;
-    const skipped = new Set(rejected.map(({ index }) => index));
-    let count = 0;
-    for (let i = 0; i < batch.length; i++) if (!skipped.has(i) && batch.metadata(i).has(JSON_NULLS)) count++;
-    if (count > 0)
-      this.onLoss("json_nulls", count, () => "have a JSON null, which is written like SQL NULL; use format: normal");
+  /** The records whose row would be read back with another value, or without one of theirs. */
+  private unreadable(payloads: Payloads, columns: readonly string[], result: CsvRows): RejectedRecord[] {
+    // Null in the only column is written as `""`, because readers skip an empty line. That reads back as an empty string.
+    const hidesNull = columns.length === 1 && this.dialect.nullMarker === "" && this.hasEmptyRow(result.bytes, columns);
+    const mayShare = this.nested === "flatten" && mayShareColumn(payloads, columns);
+    const rejected: RejectedRecord[] = [];
+    if (!hidesNull && !mayShare) return rejected;
+
+    const known = new Set(columns);
+    const invalid = new Set(result.rejected.map(({ index }) => index));
+    for (let index = 0; index < payloads.count; index++) {
+      if (invalid.has(index)) continue;
+
+      const record = payloadAt(payloads, index);
+      const shared = mayShare ? findSharedColumn(record, known) : undefined;
+      if (shared !== undefined) rejected.push({ index, error: formatErrors.CSV_SAME_COLUMN({ column: shared }) });
+      else if (hidesNull && !jsonColumns(record, this.nested, known, "omit")?.includes(columns[0]!))
+        rejected.push({ index, error: formatErrors.CSV_ONLY_NULL({ column: columns[0]! }) });
+    }
+    return rejected;
   }
 
   /** With configured columns and `on_mismatch: fail`, extra keys are dropped but a missing key rejects the record. */
@@ -272,16 +275,6 @@ export class CsvEncoder {
       error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),
     }));
   }
-}
-
-/** A cheap filter, because reading metadata may decode it. */
-function containsNull({ bytes, starts, ends, count }: Payloads): boolean {
-  let [from, to] = [bytes.length, 0];
-  for (let i = 0; i < count; i++) {
-    from = Math.min(from, starts[i]!);
-    to = Math.max(to, ends[i]!);
-  }
-  return Buffer.from(bytes.buffer, bytes.byteOffset + from, to - from).includes("null");
 }
 
 /** Why the keys of a valid JSON object cannot become a header. */

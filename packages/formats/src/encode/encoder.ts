@@ -23,12 +23,6 @@ export interface RecordEncoder {
   release(chunks: readonly Buffer[]): void;
 }
 
-/**
- * Called per batch for records that were written but will not be read back unchanged.
- * @param describe Completes the sentence "N records ...".
- */
-export type OnLoss = (kind: string, count: number, describe: () => string) => void;
-
 export const NONE_REJECTED: readonly RejectedRecord[] = [];
 
 /** An encoder fills one buffer while the previous one is being written. */

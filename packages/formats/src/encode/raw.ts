@@ -1,13 +1,12 @@
 import { isUtf8 } from "node:buffer";
-import { asBuffer, batchOf, type MessageBatch, type Slab } from "@mqb/core/plugin";
+import { asBuffer, batchOf, type MessageBatch, type Metadata, type Slab } from "@mqb/core/plugin";
 import { BufferPool } from "@mqb/core/unstable";
 import { joinRanges } from "@mqb/kernel";
-import { describeDelimiter, splitsEarly } from "../delimiter.ts";
+import { describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
 import {
   type EncodedBatch,
   NONE_REJECTED,
-  type OnLoss,
   POOLED_OUTPUTS,
   type RecordEncoder,
   type RejectedRecord,
@@ -17,70 +16,61 @@ import {
 const MAX_RUNS = 256;
 const MIN_RUN_BYTES = 4096;
 const LF = 0x0a;
+const CR = 0x0d;
+const JSON_LINES_TYPE = /^application\/(x-)?(ndjson|jsonl|json-?lines)\b/i;
 
 /** `raw`: writes payloads unchanged. A slab that already contains the delimiters is written without being scanned. */
 export class RawEncoder implements RecordEncoder {
   private readonly delimiter: Buffer;
   private readonly pool = new BufferPool(POOLED_OUTPUTS);
-  private readonly onLoss: OnLoss | undefined;
   private readonly singleLineJson: boolean;
 
-  /** @param singleLineJson Remove the line breaks from payloads that are valid JSON. */
-  constructor(delimiter: Uint8Array, onLoss?: OnLoss, singleLineJson = false) {
+  /** @param singleLineJson Remove the line breaks from JSON, and reject what would still not be read back as one record. */
+  constructor(delimiter: Uint8Array, singleLineJson = false) {
     this.singleLineJson = singleLineJson;
-    this.onLoss = onLoss;
     this.delimiter = Buffer.from(delimiter);
   }
 
   encode(original: MessageBatch): EncodedBatch {
     if (original.length === 0) return { chunks: [], rejected: NONE_REJECTED };
-    const batch = this.singleLineJson ? withSingleLineJson(original) : original;
+
+    const { delimiter, singleLineJson } = this;
+    const batch = singleLineJson ? withSingleLineJson(original) : original;
     const { unsafeSlab: slab } = batch;
-    const runs =
-      slab?.terminator && this.delimiter.equals(slab.terminator) ? runsOf(slab, this.delimiter.length) : undefined;
+    const isDelimited = slab?.terminator !== undefined && delimiter.equals(slab.terminator);
+    const runs = isDelimited ? runsOf(slab, delimiter.length) : undefined;
     if (runs) return { chunks: runs, rejected: NONE_REJECTED };
-    if (this.delimiter.length === 1) {
-      const chunk = this.copy(batch);
-      this.reportSplit(batch, chunk);
-      return { chunks: [chunk], rejected: NONE_REJECTED };
-    }
-    const rejected = this.rejectAmbiguous(batch);
-    if (rejected.length === 0) return { chunks: [this.copy(batch)], rejected };
+
+    const chunk = this.copy(batch);
+    // Plain text, such as a stack trace, is written as it is.
+    const isVerbatim = delimiter.length === 1 && (isDelimited || !singleLineJson);
+    const rejected = isVerbatim ? NONE_REJECTED : this.rejectUnreadable(batch, chunk);
+    if (rejected.length === 0) return { chunks: [chunk], rejected };
+
+    this.pool.release(chunk);
     if (rejected.length === batch.length) return { chunks: [], rejected };
     const out = new Set(rejected.map(({ index }) => index));
     const included = Uint32Array.from({ length: batch.length }, (_, index) => index).filter((index) => !out.has(index));
     return { chunks: [this.copy(batch.select(included))], rejected };
   }
 
-  /** mq-bridge writes a payload that contains a one-byte delimiter, and text output relies on that. */
-  private reportSplit(batch: MessageBatch, chunk: Buffer): void {
+  /** Rejects the payloads that a reader of `chunk` would split, shorten or skip. */
+  private rejectUnreadable(batch: MessageBatch, chunk: Buffer): RejectedRecord[] {
+    const { delimiter, singleLineJson } = this;
     const { unsafeSlab: slab } = batch;
-    if (!this.onLoss || (slab?.terminator && this.delimiter.equals(slab.terminator))) return;
-    let count = 0;
+    const needle = delimiter.length === 1 ? delimiter[0]! : delimiter;
+    const rejected: RejectedRecord[] = [];
+
     for (let index = 0, start = 0; index < batch.length; index++) {
       const end = start + (slab ? slab.ends[index]! - slab.starts[index]! : batch.payload(index).length);
-      if (chunk.indexOf(this.delimiter[0]!, start) < end) count++;
-      start = end + 1;
-    }
-    if (count === 0) return;
-    const delimiter = describeDelimiter(this.delimiter);
-    this.onLoss(
-      "split_records",
-      count,
-      () =>
-        `contain the delimiter ${delimiter} and will be read back as several records; use another delimiter or format: normal`,
-    );
-  }
-
-  /** Rejects payloads that would be read back as different records. */
-  private rejectAmbiguous(batch: MessageBatch): RejectedRecord[] {
-    const rejected: RejectedRecord[] = [];
-    for (let index = 0; index < batch.length; index++) {
-      if (!splitsEarly(batch.payload(index), this.delimiter)) continue;
-      rejected.push({
-        index,
-        error: formatErrors.DELIMITER_IN_PAYLOAD({ delimiter: describeDelimiter(this.delimiter) }),
-      });
+      const isSplit = chunk.indexOf(needle, start) < end;
+      if (isSplit && !(needle === LF && isJsonLines(batch.metadata(index))))
+        rejected.push({ index, error: formatErrors.DELIMITER_IN_PAYLOAD({ delimiter: describeDelimiter(delimiter) }) });
+      else if (singleLineJson && end === start)
+        rejected.push({ index, error: formatErrors.NOT_A_LINE({ reason: "is empty" }) });
+      else if (singleLineJson && needle === LF && chunk[end - 1] === CR)
+        rejected.push({ index, error: formatErrors.NOT_A_LINE({ reason: "ends with a carriage return" }) });
+      start = end + delimiter.length;
     }
     return rejected;
   }
@@ -106,23 +96,35 @@ export class RawEncoder implements RecordEncoder {
 }
 
 function withSingleLineJson(batch: MessageBatch): MessageBatch {
-  if (!hasLineFeed(batch)) return batch;
+  if (!hasLineBreaks(batch)) return batch;
   return batchOf(
     Array.from({ length: batch.length }, (_, index) => {
       const message = batch.at(index);
       const payload = asBuffer(message.payload);
-      if (!payload.includes(LF) || !isJson(payload)) return message;
+      if (!hasLineBreak(payload)) return message;
+      if (isJsonLines(message.metadata) && isUtf8(payload))
+        return message.with({ payload: Buffer.from(payload.toString().trimEnd()) });
+      if (!isJson(payload)) return message;
       // Valid JSON has line breaks only between tokens, so values remain byte for byte the same.
       return message.with({ payload: Buffer.from(payload.toString().replace(/[\r\n][\r\n\t ]*/g, "")) });
     }),
   );
 }
 
-function hasLineFeed(batch: MessageBatch): boolean {
+/** Whether the sender declares that each line of the payload is a record. */
+function isJsonLines(metadata: Metadata): boolean {
+  return JSON_LINES_TYPE.test(metadata.get("content-type") ?? "");
+}
+
+function hasLineBreaks(batch: MessageBatch): boolean {
   const { unsafeSlab: slab } = batch;
   if (slab?.terminator?.length === 1 && slab.terminator[0] === LF) return false;
-  for (let index = 0; index < batch.length; index++) if (asBuffer(batch.payload(index)).includes(LF)) return true;
+  for (let index = 0; index < batch.length; index++) if (hasLineBreak(asBuffer(batch.payload(index)))) return true;
   return false;
+}
+
+function hasLineBreak(payload: Buffer): boolean {
+  return payload.includes(LF) || payload[payload.length - 1] === CR;
 }
 
 function isJson(payload: Buffer): boolean {

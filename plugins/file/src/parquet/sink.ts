@@ -50,6 +50,7 @@ import {
   writeAll,
 } from "../fs-calls.ts";
 import { lockOutput } from "../paths.ts";
+import { SharedSync, SyncPolicy } from "../sink/sync.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
@@ -84,6 +85,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
       { hint: "give both outputs the same schema, or write to separate files" },
     );
   }
+  const syncs = new SyncPolicy(config, context, file.syncs);
   let sending = 0;
   let hasSent = false;
   let closed = false;
@@ -94,7 +96,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
       sending += 1;
       return await input
         .load(batch)
-        .then(() => file.append(batch, input, context.stopsAtFailure))
+        .then(() => file.append(batch, input, syncs, context.stopsAtFailure))
         .finally(() => (sending -= 1));
     },
     // A flush during a send only asks for that send to settle, which it does by itself.
@@ -106,6 +108,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
     close: once(async () => {
       closed = true;
       try {
+        await syncs.close();
         if (hasSent && context.closing()?.reason !== "reconnect") await file.finish();
       } finally {
         await release();
@@ -122,6 +125,7 @@ export async function openParquetPublisher(config: FileConfig, context: OpenCont
  */
 class JournaledParquet {
   readonly declared: Fields;
+  readonly syncs: SharedSync;
   private readonly path: string;
   private readonly config: FileConfig;
   private readonly log: OpenContext["log"];
@@ -142,7 +146,7 @@ class JournaledParquet {
   private constructor(
     path: string,
     config: FileConfig,
-    log: OpenContext["log"],
+    { log, clock }: OpenContext,
     begin: JournaledParquet["begin"],
     lock: JournaledParquet["lock"],
     declared: Fields,
@@ -153,6 +157,7 @@ class JournaledParquet {
     this.begin = begin;
     this.declared = declared;
     this.lock = lock;
+    this.syncs = new SharedSync(journalOf(config.path), clock, () => this.journal!.fd);
   }
 
   static async open(
@@ -178,8 +183,9 @@ class JournaledParquet {
       context.log.info(
         `${config.path} is written when the route stops; until then, rows are in ${journalOf(config.path)}`,
       );
-    const file = new JournaledParquet(path, config, context.log, begin, lock, declared);
+    const file = new JournaledParquet(path, config, context, begin, lock, declared);
     file.mode = fileModes(context).file;
+    for (const parent of lock.parents) file.syncs.addDirectory(parent);
     return file;
   }
 
@@ -187,7 +193,12 @@ class JournaledParquet {
     this.origin = origin;
   }
 
-  append(batch: MessageBatch, input: ParquetRows, stopsAtFailure = false): Promise<readonly Outcome[] | undefined> {
+  append(
+    batch: MessageBatch,
+    input: ParquetRows,
+    syncs: SyncPolicy,
+    stopsAtFailure = false,
+  ): Promise<readonly Outcome[] | undefined> {
     return this.mutex.run(async () => {
       if (batch.length === 0) return undefined;
       try {
@@ -201,8 +212,9 @@ class JournaledParquet {
 
         const journal = (this.journal ??= await this.openJournal());
         await writeAll(journal.fd, bytes);
-        if (this.config.fsync === "batch") await sync(journal.fd);
         journal.size += bytes.length;
+        this.syncs.unsyncedBytes += bytes.length;
+        await syncs.written();
         return outcomes;
       } catch (cause) {
         // Reopening removes a partial line.
@@ -311,6 +323,7 @@ class JournaledParquet {
   }
 
   private async closeJournal(): Promise<void> {
+    await this.syncs.flush();
     const { journal } = this;
     this.journal = undefined;
     if (journal) await close(journal.fd);

@@ -1,11 +1,12 @@
 import { type BigIntStats, constants, fstatSync, statSync, writevSync } from "node:fs";
-import { mkdir, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import { errors, type OpenContext, type Shared } from "@mqb/sdk";
+import { type Clock, errors, type OpenContext, type Shared } from "@mqb/sdk";
 import { type FileModes, fileModes } from "@mqb/sdk/unstable";
 import { fileErrors, isDirectoryError, reasonOf, settingsConflictError, systemCodeOf } from "../errors.ts";
-import { close, fstat, open, sync, syncDirectory, truncateAppended, write } from "../fs-calls.ts";
+import { close, createDirectories, fstat, open, truncateAppended, write } from "../fs-calls.ts";
 import { type PathLock, pathLock } from "../paths.ts";
+import { SharedSync } from "./sync.ts";
 import { TailMark, truncateTornTail } from "./torn-tail.ts";
 
 /** Up to this size, a synchronous write to the page cache is cheaper than a round trip through the thread pool. */
@@ -16,6 +17,8 @@ export interface FileState {
   readonly size: number;
   /** The CSV columns, once known. Reset when the file is replaced. */
   columns: readonly string[] | undefined;
+  /** Whether nothing was appended since the file was opened, so that its last record may lack the delimiter. */
+  readonly isUntouched: boolean;
 }
 
 /** The record encoding, which all writers of a file must share. */
@@ -28,6 +31,7 @@ export interface WriteFormat {
 
 /** A file opened for appending, shared by all sinks of a bridge with the same real path. */
 export class AppendFile {
+  readonly syncs: SharedSync;
   private readonly path: string;
   private readonly lock: PathLock;
   private readonly mark: TailMark;
@@ -40,9 +44,11 @@ export class AppendFile {
   private columns: readonly string[] | undefined;
   /** Whether the file was replaced, so that the next append must reopen it. */
   private moved = false;
+  private isUntouched = true;
   private readonly modes: FileModes;
 
-  private constructor(path: string, lock: PathLock, signature: string, modes: FileModes) {
+  private constructor(path: string, lock: PathLock, signature: string, modes: FileModes, clock: Clock) {
+    this.syncs = new SharedSync(path, clock, () => this.fd!);
     this.modes = modes;
     this.path = path;
     this.lock = lock;
@@ -56,7 +62,8 @@ export class AppendFile {
    * Rejects with a `config` error, or a `connection` error if the failure may be transient.
    */
   static async share(path: string, format: WriteFormat, context: OpenContext): Promise<Shared<AppendFile>> {
-    const fd = await openToAppend(path, fileModes(context));
+    const opened = await openToAppend(path, fileModes(context));
+    const { fd } = opened;
     let unused = true;
     try {
       // The real path exists only now.
@@ -68,8 +75,8 @@ export class AppendFile {
           const truncated = await truncateTornTail(real, fd, format.terminator);
           if (truncated > 0)
             context.log.warn(`${path}: truncated ${truncated} bytes of a partial record after an unclean shutdown`);
-          const file = new AppendFile(real, lock, format.signature, fileModes(context));
-          await file.adopt(fd);
+          const file = new AppendFile(real, lock, format.signature, fileModes(context), context.clock);
+          await file.adopt(opened);
           unused = false;
           return file;
         },
@@ -92,7 +99,7 @@ export class AppendFile {
       for (;;) {
         this.refresh();
         await this.reopenIfMoved();
-        const state: FileState = { size: this.size, columns: this.columns };
+        const state: FileState = { size: this.size, columns: this.columns, isUntouched: this.isUntouched };
         const chunks = await encode(state);
         if (chunks.length === 0) return;
         await this.writeAll(chunks);
@@ -106,7 +113,7 @@ export class AppendFile {
   inspect(find: (state: FileState) => Promise<void>): Promise<void> {
     return this.lock.run(async () => {
       await this.reopenIfMoved();
-      const state: FileState = { size: this.size, columns: this.columns };
+      const state: FileState = { size: this.size, columns: this.columns, isUntouched: this.isUntouched };
       await find(state);
       this.columns = state.columns;
     });
@@ -114,6 +121,7 @@ export class AppendFile {
 
   /** Closes the file while `replace` runs, because Windows cannot replace an open file. Only call within `append`. */
   async whileClosed(replace: () => Promise<void>): Promise<void> {
+    await this.syncs.flush();
     const { fd } = this;
     this.fd = undefined;
     try {
@@ -124,28 +132,9 @@ export class AppendFile {
     }
   }
 
-  /** Syncs all appended data to disk. */
-  sync(): Promise<void> {
-    return this.lock.run(async () => {
-      try {
-        await sync(this.fd!);
-      } catch (cause) {
-        throw fileErrors.SYNC_FAILED({ path: this.path, reason: reasonOf(cause) }, { cause });
-      }
-    });
-  }
-
-  /** Makes the file's name durable. */
-  async syncParentDirectory(): Promise<void> {
-    try {
-      await syncDirectory(dirname(this.path));
-    } catch (cause) {
-      throw fileErrors.SYNC_FAILED({ path: dirname(this.path), reason: reasonOf(cause) }, { cause });
-    }
-  }
-
   private close(): Promise<void> {
     return this.lock.run(async () => {
+      await this.syncs.flush();
       const { fd } = this;
       this.fd = undefined;
       this.mark.end();
@@ -153,11 +142,15 @@ export class AppendFile {
     });
   }
 
-  private async adopt(fd: number): Promise<void> {
+  private async adopt({ fd, parents }: OpenedFile): Promise<void> {
+    await this.syncs.flush();
+    for (const directory of [dirname(this.path), ...parents]) this.syncs.addDirectory(directory);
+
     const previous = this.fd;
     this.fd = fd;
     this.version = this.lock.version;
     this.moved = false;
+    this.isUntouched = true;
     this.columns = undefined;
     const { size, ino, dev } = await fstat(fd);
     this.size = Number(size);
@@ -217,6 +210,8 @@ export class AppendFile {
       );
     }
     this.size += written;
+    this.isUntouched = false;
+    this.syncs.unsyncedBytes += written;
   }
 
   /** Rolls back a partial write. Returns true if that is not possible. */
@@ -245,14 +240,22 @@ function statOf(path: string): BigIntStats | undefined {
   }
 }
 
-async function openToAppend(path: string, modes: FileModes): Promise<number> {
+interface OpenedFile {
+  readonly fd: number;
+  /** The parents of the directories that were created for the file. */
+  readonly parents: readonly string[];
+}
+
+async function openToAppend(path: string, modes: FileModes): Promise<OpenedFile> {
   const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND;
+  let parents: readonly string[] = [];
   try {
-    return await open(path, flags, modes.file).catch(async (error: unknown) => {
+    const fd = await open(path, flags, modes.file).catch(async (error: unknown) => {
       if (systemCodeOf(error) !== "ENOENT") throw error;
-      await mkdir(dirname(path), { recursive: true, mode: modes.directory });
+      parents = await createDirectories(dirname(path), modes.directory);
       return open(path, flags, modes.file);
     });
+    return { fd, parents };
   } catch (cause) {
     const code = systemCodeOf(cause);
     if (code === "EISDIR") throw isDirectoryError(path);

@@ -1,9 +1,8 @@
 import { type Compressor, sniffCodec } from "@mqb/codecs";
-import { Losses } from "@mqb/dataset";
+import { warnOfDroppedField } from "@mqb/dataset";
 import {
   CsvEncoder,
   createEncoder,
-  describeDelimiter,
   type EncodedRows,
   formatErrors,
   looksSealed,
@@ -13,7 +12,6 @@ import {
   SNIFF_BYTES,
 } from "@mqb/formats";
 import {
-  type Clock,
   codeOf,
   type EndpointStatus,
   encodeUntilFailure,
@@ -30,7 +28,8 @@ import { close, fstat, open, readAt } from "../fs-calls.ts";
 import { AppendFile, type FileState } from "./append-file.ts";
 import { readHead, readHeader } from "./csv-header.ts";
 import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";
-import { endsTruncated } from "./truncated-member.ts";
+import { checkQuotesClosed, missingDelimiter } from "./file-end.ts";
+import { SyncPolicy } from "./sync.ts";
 import { widenCsv } from "./widen-csv.ts";
 
 /** Opens a regular file to append to. */
@@ -62,9 +61,8 @@ class AppendPublisher implements Publisher {
   private readonly file: AppendFile;
   private readonly encoder: RecordEncoder | undefined;
   private readonly rows: CsvEncoder | undefined;
-  private readonly periodic: PeriodicSync | undefined;
+  private readonly syncs: SyncPolicy;
   private readonly context: OpenContext;
-  private readonly losses: Losses;
   /** A copy has written the whole CSV file, so it may rewrite it with more columns. */
   private mayWiden = false;
   private closed = false;
@@ -85,14 +83,11 @@ class AppendPublisher implements Publisher {
     this.shared = shared;
     this.file = shared.value;
     this.context = context;
-    this.losses = new Losses(config.path, context);
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
-      this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
-    } else this.encoder = createEncoder(format, delimiter, this.losses.add, config.single_line_json === true);
-    if (config.fsync === "periodic") {
-      this.periodic = new PeriodicSync(context.clock, config.fsync_interval_ms ?? 1000, () => this.file.sync());
-    }
+      this.rows = new CsvEncoder({ csv, delimiter, onDroppedField: warnOfDroppedField(config.path, context) });
+    } else this.encoder = createEncoder(format, delimiter, config.single_line_json === true);
+    this.syncs = new SyncPolicy(config, context, this.file.syncs);
   }
 
   /** Detects at startup the conditions that would fail every batch. */
@@ -100,16 +95,14 @@ class AppendPublisher implements Publisher {
     await checkCodec(this.config, this.path, this.settings);
     await checkKey(this.config, this.path, this.settings);
     if (this.rows) await this.file.inspect((state) => this.loadColumns(state));
-    await this.file.inspect((state) => this.checkEnd(state));
-    if (this.config.fsync === "batch" || this.config.fsync === "periodic") await this.file.syncParentDirectory();
+    await this.file.inspect(async () => void (await missingDelimiter(this.path, this.settings, false)));
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
     if (this.closed) throw errors.CLOSED({ target: this.config.path });
     try {
       const rejected = this.rows ? await this.sendRows(batch, this.rows) : await this.sendRecords(batch, this.encoder!);
-      if (this.config.fsync === "batch") await this.file.sync();
-      this.periodic?.written();
+      await this.syncs.written();
       this.failure = undefined;
       return outcomesOf(batch, rejected, this.context.drain !== undefined);
     } catch (error) {
@@ -119,14 +112,14 @@ class AppendPublisher implements Publisher {
   }
 
   async flush(): Promise<void> {
-    await this.periodic?.flush();
+    await this.syncs.flush();
   }
 
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
     try {
-      await this.periodic?.flush();
+      await this.syncs.close();
     } finally {
       await this.shared.release();
     }
@@ -136,7 +129,6 @@ class AppendPublisher implements Publisher {
     return {
       healthy: this.failure === undefined,
       target: this.config.path,
-      details: { ...this.losses.counts },
       ...(this.failure === undefined ? {} : { error: this.failure }),
     };
   }
@@ -147,7 +139,7 @@ class AppendPublisher implements Publisher {
     );
     try {
       const bytes = this.compressor ? await compressChunks(chunks, this.compressor) : chunks;
-      await this.file.append(() => bytes);
+      await this.file.append((state) => this.afterLastRecord(state, bytes));
       return rejected;
     } finally {
       encoder.release(chunks);
@@ -167,7 +159,7 @@ class AppendPublisher implements Publisher {
         isWidened = await this.widen(batch, rows, file.columns, encoded.rejected);
         if (isWidened) return [];
         state.columns = encoded.columns ?? state.columns;
-        return compressChunks(encoded.chunks, this.compressor);
+        return this.afterLastRecord(state, await compressChunks(encoded.chunks, this.compressor));
       });
       if (isWidened) return await this.sendRows(batch, rows);
       if (encoded?.columns) this.context.session.set(WRITTEN_COLUMNS, encoded.columns);
@@ -191,36 +183,15 @@ class AppendPublisher implements Publisher {
     return added.length > 0;
   }
 
-  /** Warns about a missing final delimiter. Like mq-bridge, the sink does not add it. */
-  private async checkEnd(state: FileState): Promise<void> {
-    const { delimiter } = this.settings;
-    if (state.size === 0) return;
-    const fd = await open(this.path, "r").catch(() => undefined);
-    // A writable file is not necessarily readable.
-    if (fd === undefined) return;
-    try {
-      if (this.compressor) {
-        await this.warnIfTruncated(fd, state.size);
-        return;
-      }
-      const from = Math.max(0, state.size - delimiter.length);
-      if ((await readAt(fd, from, delimiter.length)).equals(delimiter)) return;
-    } finally {
-      await close(fd);
-    }
-    this.context.log.warn(
-      `${this.config.path} does not end with the delimiter: the first record becomes part of its last one; append ${describeDelimiter(delimiter)} to the file before the route starts`,
-    );
-  }
+  /** Ends the file's last record first if it lacks the delimiter, as many exports do. */
+  private async afterLastRecord(state: FileState, chunks: readonly Buffer[]): Promise<readonly Buffer[]> {
+    if (!state.isUntouched || state.size === 0 || chunks.length === 0) return chunks;
 
-  /** Warns about a truncated member or frame, after which readers cannot continue. */
-  private async warnIfTruncated(fd: number, size: number): Promise<void> {
-    const { packing } = this.settings;
-    if (!(await endsTruncated(fd, size, packing))) return;
-    const what = packing.cipher ? "an encrypted frame" : `${packing.compression} data`;
-    this.context.log.warn(
-      `${this.config.path} was cut off within ${what}: appended data will be unreadable; write to another file, or truncate this one to its last complete batch`,
-    );
+    const missing = await missingDelimiter(this.path, this.settings, true);
+    if (!missing?.length) return chunks;
+
+    if (this.rows) await checkQuotesClosed(this.path, this.settings);
+    return [...(await compressChunks([missing], this.compressor)), ...chunks];
   }
 
   private async loadColumns(state: FileState): Promise<void> {
@@ -229,53 +200,6 @@ class AppendPublisher implements Publisher {
     state.columns = this.settings.csv.header
       ? await readHeader(this.path, this.settings)
       : this.context.session.get(WRITTEN_COLUMNS);
-  }
-}
-
-/** Syncs at an interval after writes. A failed sync is reported to the next writer. */
-class PeriodicSync {
-  private readonly clock: Clock;
-  private readonly intervalMs: number;
-  private readonly sync: () => Promise<void>;
-  private cancel: (() => void) | undefined;
-  private running: Promise<void> | undefined;
-  private failure: unknown;
-
-  constructor(clock: Clock, intervalMs: number, sync: () => Promise<void>) {
-    this.clock = clock;
-    this.intervalMs = intervalMs;
-    this.sync = sync;
-  }
-
-  /** Schedules a sync. Throws the error of the last sync, once. */
-  written(): void {
-    this.cancel ??= this.clock.timer(this.intervalMs, () => {
-      this.cancel = undefined;
-      this.running = this.sync().catch((error: unknown) => {
-        this.failure = error;
-      });
-    });
-    this.throwFailure();
-  }
-
-  /** Syncs pending writes immediately. */
-  async flush(): Promise<void> {
-    await this.running;
-    const due = this.cancel !== undefined;
-    this.stop();
-    if (due) await this.sync();
-    this.throwFailure();
-  }
-
-  stop(): void {
-    this.cancel?.();
-    this.cancel = undefined;
-  }
-
-  private throwFailure(): void {
-    const { failure } = this;
-    this.failure = undefined;
-    if (failure !== undefined) throw failure;
   }
 }
 

@@ -1,20 +1,22 @@
-import { mkdir } from "node:fs/promises";
 import { localKey, openLocal, openWriter, type WriteMode } from "@mqb/dataset";
 import { isMqbError, isTemplate, type MqbError, type OpenContext, type Publisher } from "@mqb/sdk";
 import { fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf } from "../config.ts";
 import { fileErrors, reasonOf, systemCodeOf } from "../errors.ts";
+import { createDirectories } from "../fs-calls.ts";
+import { syncEntries } from "./sync.ts";
 
 /** Opens a directory of rolling files or part files. They are synced to disk before they are acked, whatever `fsync` is. */
 export async function openFolder(config: FileConfig, mode: WriteMode, context: OpenContext): Promise<Publisher> {
   const { path } = config;
   if (!isTemplate(path)) {
     context.assertWritable?.(pathOf(config, context));
-    await mkdir(pathOf(config, context), { recursive: true, mode: fileModes(context).directory }).catch(
-      (cause: unknown) => {
-        throw fileErrors.PART_DIRECTORY({ path, reason: reasonOf(cause) }, { cause });
-      },
-    );
+    try {
+      const parents = await createDirectories(pathOf(config, context), fileModes(context).directory);
+      for (const parent of parents) await syncEntries(parent);
+    } catch (cause) {
+      throw fileErrors.PART_DIRECTORY({ path, reason: reasonOf(cause) }, { cause });
+    }
   }
   const classify = (cause: unknown): MqbError => {
     if (isMqbError(cause)) return cause;

@@ -3,14 +3,24 @@ import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Compressor } from "@mqb/codecs";
 import { createEncoder, JSON_ARRAY, openPacker } from "@mqb/formats";
-import { encodeUntilFailure, errors, Mutex, type OpenContext, once, type Publisher, sessionKey } from "@mqb/sdk";
+import {
+  type Clock,
+  encodeUntilFailure,
+  errors,
+  Mutex,
+  type OpenContext,
+  once,
+  type Publisher,
+  sessionKey,
+} from "@mqb/sdk";
 import { fileModes } from "@mqb/sdk/unstable";
 import { type FileConfig, recordSettings } from "../config.ts";
 import { fileErrors, reasonOf, settingsConflictError } from "../errors.ts";
-import { close, fstat, open, readAt, sync, syncDirectory, truncate, write } from "../fs-calls.ts";
-import { lockOutput } from "../paths.ts";
+import { close, fstat, open, readAt, truncate, write } from "../fs-calls.ts";
+import { lockOutput, type OutputLock } from "../paths.ts";
 import { compressChunks, outcomesOf } from "./encode.ts";
 import { openStreamTarget } from "./stream-publisher.ts";
+import { SharedSync, SyncPolicy } from "./sync.ts";
 
 const IS_ARRAY_OPEN = sessionKey("JSON array is open");
 const COMMA = Buffer.from(",");
@@ -92,13 +102,24 @@ async function openFile(
   const path = await realpath(configured).catch(() => configured);
   const modes = fileModes(context);
   const create = async () =>
-    new ArrayFile(config, path, compressor, await lockOutput(path, config.path, modes), modes.file);
+    new ArrayFile(config, path, compressor, await lockOutput(path, config.path, modes), modes.file, context.clock);
   const { value: file, release } = await context.share(`file:json:${path}`, create, (opened) => opened.close());
   if (file.compression !== config.compression) {
     await release();
     throw settingsConflictError(config.path);
   }
-  return { append: (items) => file.append(items, config.fsync === "batch"), close: release };
+
+  const syncs = new SyncPolicy(config, context, file.syncs);
+  return {
+    append: (items) => file.append(items).then(() => syncs.written()),
+    async close() {
+      try {
+        await syncs.close();
+      } finally {
+        await release();
+      }
+    },
+  };
 }
 
 /**
@@ -106,22 +127,26 @@ async function openFile(
  * batch. In a compressed file, both brackets are members of their own.
  */
 class ArrayFile {
+  readonly syncs: SharedSync;
   readonly compression: FileConfig["compression"];
   private readonly name: string;
   private readonly path: string;
   private readonly compressor: Compressor | undefined;
-  private readonly lock: { release(): Promise<void> };
+  private readonly lock: OutputLock;
   private readonly mode: number;
   private readonly mutex = new Mutex();
-  private isDirectorySynced = false;
+  /** The file of the latest write, which stays open for its sync. */
+  private written: { readonly fd: number; readonly ino: bigint } | undefined;
 
   constructor(
     config: FileConfig,
     path: string,
     compressor: Compressor | undefined,
-    lock: ArrayFile["lock"],
+    lock: OutputLock,
     mode: number,
+    clock: Clock,
   ) {
+    this.syncs = new SharedSync(config.path, clock, () => this.written!.fd);
     this.mode = mode;
     this.compression = config.compression;
     this.name = config.path;
@@ -131,7 +156,7 @@ class ArrayFile {
   }
 
   /** Opens the file for each batch, which also handles a file that was moved or emptied in the meantime. */
-  append(items: Buffer | undefined, isDurable: boolean): Promise<void> {
+  append(items: Buffer | undefined): Promise<void> {
     return this.mutex.run(async () => {
       const failure = (cause: unknown): never => {
         throw fileErrors.WRITE_FAILED({ path: this.name, reason: reasonOf(cause) }, { cause });
@@ -139,7 +164,8 @@ class ArrayFile {
       const fd = await open(this.path, constants.O_RDWR | constants.O_CREAT, this.mode).catch(failure);
       try {
         const [head, tail] = [await this.pack(JSON_ARRAY.head), await this.pack(JSON_ARRAY.tail)];
-        const size = Number((await fstat(fd)).size);
+        const stats = await fstat(fd);
+        const size = Number(stats.size);
         const end = size === 0 ? undefined : await this.findEnd(fd, size, head, tail);
         const chunks = end ? [] : [head];
         if (items) chunks.push(await this.pack(end?.hasItems ? Buffer.concat([COMMA, items]) : items));
@@ -149,21 +175,33 @@ class ArrayFile {
           await replaceEnd(fd, position, replaced).catch(() => {});
           failure(cause);
         });
-        if (isDurable) await this.sync(fd).catch(failure);
+        this.syncs.unsyncedBytes += items?.length ?? 0;
+        if (stats.ino === this.written?.ino) return;
+
+        await this.closeWritten();
+        this.written = { fd, ino: stats.ino };
+        for (const directory of [dirname(this.path), ...this.lock.parents]) this.syncs.addDirectory(directory);
       } finally {
-        await close(fd);
+        if (fd !== this.written?.fd) await close(fd);
       }
     });
   }
 
   close(): Promise<void> {
-    return this.mutex.run(() => this.lock.release());
+    return this.mutex.run(async () => {
+      try {
+        await this.closeWritten();
+      } finally {
+        await this.lock.release();
+      }
+    });
   }
 
-  private async sync(fd: number): Promise<void> {
-    await sync(fd);
-    if (!this.isDirectorySynced) await syncDirectory(dirname(this.path));
-    this.isDirectorySynced = true;
+  private async closeWritten(): Promise<void> {
+    await this.syncs.flush();
+    const { written } = this;
+    this.written = undefined;
+    if (written) await close(written.fd);
   }
 
   private async pack(bytes: Buffer): Promise<Buffer> {

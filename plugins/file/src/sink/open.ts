@@ -1,5 +1,5 @@
 import { requireCodec } from "@mqb/codecs";
-import { withInferredTypes } from "@mqb/dataset";
+import { withInferredTypes, withJsonCells } from "@mqb/dataset";
 import { describeError, isTemplate, type OpenContext, type Publisher } from "@mqb/sdk";
 import { pathProblem, TemplatedPublisher } from "@mqb/sdk/unstable";
 import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
@@ -16,7 +16,7 @@ import { isStdout, openStreamPublisher } from "./stream-publisher.ts";
 const MAX_CACHED_PATHS = 10_000;
 
 export async function openSink(config: FileConfig, context: OpenContext): Promise<Publisher> {
-  return withInferredTypes(await openFiles(config, context), config, context);
+  return withInferredTypes(withJsonCells(await openFiles(config, context), config.format, context), config, context);
 }
 
 async function openFiles(config: FileConfig, context: OpenContext): Promise<Publisher> {

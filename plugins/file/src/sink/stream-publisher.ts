@@ -1,8 +1,8 @@
-import { constants } from "node:fs";
+import { constants, fstatSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import type { Compressor } from "@mqb/codecs";
-import { Losses } from "@mqb/dataset";
+import { warnOfDroppedField } from "@mqb/dataset";
 import { CsvEncoder, createEncoder, openPacker, type RecordEncoder } from "@mqb/formats";
 import {
   type EndpointStatus,
@@ -18,8 +18,10 @@ import { type FileConfig, type RecordSettings, recordSettings } from "../config.
 import { fileErrors, notRegularError, reasonOf, systemCodeOf } from "../errors.ts";
 import { close, open, statIfExists, writeAll } from "../fs-calls.ts";
 import { compressChunks, outcomesOf, WRITTEN_COLUMNS } from "./encode.ts";
+import { SharedSync, SyncPolicy } from "./sync.ts";
 
 const STDOUT = new Set(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"]);
+const STDOUT_FD = 1;
 const WAIT_FOR_READER_MS = 100;
 
 export function isStdout(path: string): boolean {
@@ -36,7 +38,7 @@ export async function openStreamPublisher(config: FileConfig, path: string, cont
 export async function openStreamTarget(config: FileConfig, path: string, context: OpenContext): Promise<Target> {
   if (config.fsync === "batch" || config.fsync === "periodic")
     throw notRegularError(config.path, `fsync: ${config.fsync}`);
-  return isStdout(path) ? stdoutTarget(config.path) : await openTarget(config, path, context);
+  return isStdout(path) ? stdoutTarget(config, context) : await openTarget(config, path, context);
 }
 
 /** A byte stream. The chunks may be reused when `write` has resolved. */
@@ -52,7 +54,6 @@ class StreamPublisher implements Publisher {
   private readonly encoder: RecordEncoder | undefined;
   private readonly rows: CsvEncoder | undefined;
   private readonly context: OpenContext;
-  private readonly losses: Losses;
   private columns: readonly string[] | undefined;
   private closed = false;
 
@@ -67,13 +68,12 @@ class StreamPublisher implements Publisher {
     this.target = target;
     this.compressor = compressor;
     this.context = context;
-    this.losses = new Losses(config.path, context);
     // Standard output keeps its reader when the route reconnects, so the header is not repeated.
     if (isStdout(config.path)) this.columns = context.session.get(WRITTEN_COLUMNS);
     const { format, delimiter, csv } = settings;
     if (format === "csv") {
-      this.rows = new CsvEncoder({ csv, delimiter, onLoss: this.losses.add });
-    } else this.encoder = createEncoder(format, delimiter, this.losses.add, config.single_line_json === true);
+      this.rows = new CsvEncoder({ csv, delimiter, onDroppedField: warnOfDroppedField(config.path, context) });
+    } else this.encoder = createEncoder(format, delimiter, config.single_line_json === true);
   }
 
   async send(batch: MessageBatch): Promise<readonly Outcome[] | undefined> {
@@ -102,15 +102,22 @@ class StreamPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    return { healthy: !this.closed, target: this.config.path, details: { ...this.losses.counts } };
+    return { healthy: !this.closed, target: this.config.path };
   }
 }
 
-function stdoutTarget(path: string): Target {
+function stdoutTarget(config: FileConfig, context: OpenContext): Target {
+  const { path } = config;
   const { stdout } = process;
   // An unhandled `error` event would terminate the process; each write's callback receives the error too.
   if (!stdout.listeners("error").includes(ignore)) stdout.on("error", ignore);
-  return { write: (chunks) => writeToStream(stdout, chunks, path), close: async () => {} };
+  const write = (chunks: readonly Buffer[]) => writeToStream(stdout, chunks, path);
+  // `bigint` uses another result buffer. After a plain stat of a pipe, Node stops resolving symbolic links, so imports fail under pnpm.
+  if (!fstatSync(STDOUT_FD, { bigint: true }).isFile()) return { write, close: async () => {} };
+
+  // The shell has redirected the stream to a file.
+  const syncs = new SyncPolicy(config, context, new SharedSync(path, context.clock, () => STDOUT_FD));
+  return { write: (chunks) => write(chunks).then(() => syncs.written()), close: () => syncs.close() };
 }
 
 async function openTarget(config: FileConfig, path: string, context: OpenContext): Promise<Target> {

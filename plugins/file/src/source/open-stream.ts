@@ -4,7 +4,6 @@ import {
   createStamp,
   decoderOptions,
   describeCsv,
-  Losses,
   openDecoder,
   reportOversize,
   withOrigin,
@@ -114,7 +113,7 @@ class StreamRecords implements RecordSource {
 
   status(): EndpointStatus {
     const { path } = this.config;
-    const details = { ...new Losses(path, this.context).counts, offset: this.decoder.offset };
+    const details = { offset: this.decoder.offset };
     return { healthy: true, target: path, details };
   }
 

@@ -2,7 +2,7 @@ import { realpath } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { datasetErrors, isPattern } from "@mqb/dataset";
 import { headerEnd } from "@mqb/formats";
-import { type Consumer, errors, type OpenContext, type Shared, sessionKey } from "@mqb/sdk";
+import { type Consumer, errors, freshId, type OpenContext, type Shared, sessionKey } from "@mqb/sdk";
 import { GroupCommit } from "@mqb/state";
 import { deletes, type FileConfig, MAX_HEADER_BYTES, modeOf, pathOf } from "../config.ts";
 import { isDirectoryError, notReadable } from "../errors.ts";
@@ -222,6 +222,7 @@ class FileSource implements FollowerHooks {
       formats: new FileFormats(config, selection.filter !== undefined, context),
       clock: context.clock,
       log: context.log,
+      onLoss: (error) => context.reportDropped(freshId(), error),
       isDraining,
       isDropFolder: deletes(config) && !isCompacting,
       followsRotations: !deletes(config) && !isOneOff,

@@ -71,15 +71,21 @@ export class RecordQueue {
   next(max: number): Delivery | undefined {
     const span = this.tracker.take(max);
     if (!span) return undefined;
-    let isRecycled = false;
+    let recycle: (() => void) | undefined = () => release(span);
     return {
       batch: batchIn(span),
       commit: (dispositions) => this.commit(span, firstNack(dispositions)),
       commitPart: (dispositions) => this.advanceTo(this.tracker.settlePart(span, finishedPrefix(dispositions))),
-      unsafeDetach: () => this.detach(span),
+      unsafeDetach: () => {
+        // The span forgets the buffer, so only this delivery can still recycle it.
+        const { release: releaseAll, retained } = span.item;
+        const commit = this.detach(span);
+        if (commit) recycle = retained === span.item.length ? releaseAll : undefined;
+        return commit;
+      },
       unsafeRecycle: () => {
-        if (!isRecycled) release(span);
-        isRecycled = true;
+        recycle?.();
+        recycle = undefined;
       },
     };
   }

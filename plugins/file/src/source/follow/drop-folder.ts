@@ -2,11 +2,20 @@ import { unlink } from "node:fs/promises";
 import type { OpenContext } from "@mqb/sdk";
 import { QUIET_MS } from "../../config.ts";
 import { fileErrors, isMissing, reasonOf } from "../../errors.ts";
+import { IDLE_MS } from "./descriptors.ts";
 import type { FileTable } from "./file-table.ts";
 import { type FollowedFile, versionOf } from "./followed-file.ts";
 import { findFile } from "./listing.ts";
 
-/** Deletes the files of a folder or pattern that are acknowledged to their end and have not changed for ten seconds. */
+/** The number of deleted files that may be open at a time. */
+const MAX_KEPT_OPEN = 128;
+
+/**
+ * Deletes the files of a folder or pattern that are acknowledged to their end and have not changed for ten seconds.
+ *
+ * A writer may only have paused, so a deleted file is read on until it has been idle for five minutes. A file for which
+ * no descriptor is left stays in its folder for that time instead. A drain cannot wait that long.
+ */
 export class DropFolder {
   /** Why a file could not be deleted at the last attempt, if so. It makes the source unhealthy. */
   problem: string | undefined;
@@ -29,8 +38,12 @@ export class DropFolder {
     );
 
     let failure: Error | undefined;
+    let keptOpen = files.filter(({ presence }) => presence === "gone").length;
     for (const file of finished) {
-      await this.delete(file).catch((cause: unknown) => {
+      const staysOpen = !options.isDraining && file.watchedQuietMs < IDLE_MS;
+      if (staysOpen && ++keptOpen > MAX_KEPT_OPEN) continue;
+
+      await this.delete(file, staysOpen).catch((cause: unknown) => {
         failure ??= fileErrors.NOT_REMOVED({ path: file.name, reason: reasonOf(cause) }, { cause });
       });
     }
@@ -41,7 +54,7 @@ export class DropFolder {
   }
 
   /** Deletes a file unless it has changed, in which case the next scan continues it. */
-  private async delete(file: FollowedFile): Promise<void> {
+  private async delete(file: FollowedFile, staysOpen: boolean): Promise<void> {
     const { table } = this;
     const version = versionOf(file.stats!);
     this.context.assertWritable?.(file.path);
@@ -52,12 +65,15 @@ export class DropFolder {
       if (!isIntact) return;
     }
 
+    if (staysOpen && !(await table.prepare(file))) return;
+
     const found = await findFile(file.path);
     if (!found || !file.isSameFile(found.stats) || versionOf(found.stats) !== version) return;
 
     await unlink(file.path).catch((error: unknown) => {
       if (!isMissing(error)) throw error;
     });
-    await table.forget(file);
+    if (staysOpen) table.keepDeleted(file);
+    else await table.forget(file);
   }
 }

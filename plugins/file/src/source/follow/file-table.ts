@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { compareKeys } from "@mqb/dataset";
 import type { Clock, Logger, MqbError } from "@mqb/sdk";
+import { fileErrors } from "../../errors.ts";
 import { copyCandidates, findCopy, isContainedIn, mayBeUnfinishedCopy } from "./copies.ts";
 import { Descriptors, IDLE_MS } from "./descriptors.ts";
 import { FollowedFile } from "./followed-file.ts";
@@ -19,6 +20,8 @@ export interface TableOptions {
   readonly formats: FileFormats;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Counts the unread records of a lost file as one dropped message. */
+  readonly onLoss: (error: Error) => void;
   /** A drain reads only the names that it has listed first, and fails at a file that it cannot read. */
   readonly isDraining: boolean;
   /** Whether finished files are deleted. Then only regular files that match are read. */
@@ -158,6 +161,13 @@ export class FileTable {
     await file.close();
   }
 
+  /** Keeps reading an open file that the source has deleted. */
+  keepDeleted(file: FollowedFile): void {
+    file.markGone();
+    file.isSearched = true;
+    this.revision += 1;
+  }
+
   async close(): Promise<void> {
     for (const file of this.files) await file.close();
   }
@@ -255,7 +265,8 @@ export class FileTable {
 
   /** Marks an entry as gone. Returns false if it was forgotten instead. */
   private async keepDescriptor(file: FollowedFile): Promise<boolean> {
-    if (file.presence === "present") {
+    const wasPresent = file.presence === "present";
+    if (wasPresent) {
       file.markGone();
       this.revision += 1;
     }
@@ -263,7 +274,7 @@ export class FileTable {
 
     await file.observeDescriptor();
     // Moving a file out of a drop folder withdraws it.
-    const isWithdrawn = this.options.isDropFolder && !file.isDeleted;
+    const isWithdrawn = this.options.isDropFolder && wasPresent && !file.isDeleted;
     if (isWithdrawn) await this.forget(file);
     return !isWithdrawn;
   }
@@ -407,8 +418,14 @@ export class FileTable {
       let event = "is gone";
       if (file.wasRewritten) event = "was truncated or rewritten, and is read again from its start";
       else if (this.present.some(({ path }) => path === file.path)) event = "was replaced, and is read from its start";
-      const loss = `anything that followed the first ${file.deliveredAmount} of its earlier contents is not delivered`;
-      this.options.log.warn(`${file.label} ${event}; ${loss}`);
+
+      const { label: path, deliveredAmount: delivered } = file;
+      const doubt = `anything that followed the first ${delivered} of its earlier contents is not delivered`;
+      // A file that has changed between two runs may have been repaired, and then still has its unread records.
+      const mayBeRepaired = event !== "is gone" && !file.wasSeenIntact;
+      if (file.hasUnreadBytes && !mayBeRepaired)
+        this.options.onLoss(fileErrors.RECORDS_LOST({ path, event, delivered }));
+      else this.options.log.warn(`${path} ${event}; ${doubt}`);
     }
   }
 
@@ -418,7 +435,7 @@ export class FileTable {
 
       const isLost = file.presence === "lost";
       const isFinished = isLost || (file.isSearched && (file.isComplete || file.state === "skipped"));
-      const waitMs = isLost || file.isDeleted ? LINGER_MS : IDLE_MS;
+      const waitMs = isLost || (file.isDeleted && !this.options.isDropFolder) ? LINGER_MS : IDLE_MS;
       if (isFinished && file.watchedQuietMs >= waitMs) await this.forget(file);
     }
   }

@@ -18,6 +18,8 @@ const ARRIVAL_MS = 1000;
 /** How long, and for how many batches, `marks` remembers the progress. */
 const MARKS_MS = 30_000;
 const MAX_MARKS = 1000;
+/** The stored version of a file that was read to its end, but must be compared again. No file has this version. */
+const UNVERIFIED = "unverified";
 
 /**
  * - `present`: it is in its folder.
@@ -84,6 +86,10 @@ export class FollowedFile {
   /** The version at which the file is known to have the delivered bytes. */
   private comparedVersion: string | undefined;
   private comparedAt: number;
+  /** The size at which it last had the delivered bytes. Infinite if a stored position says that more followed. */
+  private intactSize: number;
+  /** The size at which it was last read to its end. */
+  private readSize = 0;
 
   constructor(position: FilePosition, format: FileFormat, clock: Clock) {
     const { name, path, inode, version, isRotated = false, hasGrown = false, ...progress } = position;
@@ -97,6 +103,7 @@ export class FollowedFile {
     this.marks = [{ progress, at: 0 }];
     this.state = version === undefined ? "unread" : "read";
     this.comparedVersion = version;
+    this.intactSize = version === undefined ? Number.POSITIVE_INFINITY : 0;
     this.clock = clock;
     this.seenAt = this.changedAt = this.usedAt = this.comparedAt = clock.monotonic();
   }
@@ -105,6 +112,7 @@ export class FollowedFile {
   static of(name: string, { path, stats }: FoundFile, format: FileFormat, clock: Clock): FollowedFile {
     const file = new FollowedFile({ name, path, inode: String(stats.ino), ...NOT_STARTED }, format, clock);
     file.observe(stats);
+    file.intactSize = file.size;
     return file;
   }
 
@@ -145,6 +153,19 @@ export class FollowedFile {
     return this.state === "read" && this.acked === this.delivered;
   }
 
+  /** Whether this run has seen it with the delivered bytes, unless its stored position says that it was read to its end. */
+  get wasSeenIntact(): boolean {
+    return Number.isFinite(this.intactSize);
+  }
+
+  /** Whether it is known to have had more than was delivered. An export that is replaced after it was read has not. */
+  get hasUnreadBytes(): boolean {
+    const { delivered, format, shift, stats } = this;
+    const size = this.hasDelivered || !stats || this.wasRewritten ? this.intactSize : this.size;
+    const offset = format.settings.isPacked ? 0 : delivered.offset - shift;
+    return this.state !== "read" && size > Math.max(offset, this.readSize);
+  }
+
   /** Milliseconds for which the file was seen not to change. */
   get watchedQuietMs(): number {
     return this.clock.monotonic() - this.changedAt;
@@ -169,6 +190,8 @@ export class FollowedFile {
   observe(stats: BigIntStats): void {
     const known = this.stats;
     this.stats = stats;
+    if (known && this.state === "read") this.readSize = Number(known.size);
+
     if (!known) {
       this.initialAgeMs = Math.max(0, Date.now() - Number(stats.ctimeMs));
       if (this.needsComparison) this.state = "unread";
@@ -234,6 +257,12 @@ export class FollowedFile {
    * @param isThrottled With false, all bytes are compared now.
    */
   async revalidate(checksumLimit: number, isThrottled = true): Promise<boolean> {
+    const isIntact = await this.compare(checksumLimit, isThrottled);
+    if (isIntact) this.intactSize = this.size;
+    return isIntact;
+  }
+
+  private async compare(checksumLimit: number, isThrottled: boolean): Promise<boolean> {
     if (!this.needsComparison) return true;
 
     const { offset, checksum } = this.delivered;
@@ -284,6 +313,7 @@ export class FollowedFile {
     if (this.acked === this.delivered || this.acked.offset > progress.offset) this.acked = progress;
     this.delivered = progress;
     this.marks = [{ progress, at: 0 }];
+    this.readSize = 0;
     this.state = "unread";
   }
 
@@ -297,6 +327,7 @@ export class FollowedFile {
     this.format = format;
     this.usedAt = this.clock.monotonic();
     this.reset(progress);
+    this.intactSize = this.size;
     this.markCompared(found.stats);
   }
 
@@ -310,7 +341,8 @@ export class FollowedFile {
     this.inode = this.stats.ino;
     await close(previous);
     await input.seek(input.position - shift);
-    input.limit = this.size;
+    input.limit = this.intactSize = this.size;
+    this.readSize = 0;
     this.markChanged();
   }
 
@@ -330,6 +362,7 @@ export class FollowedFile {
     const { name, path, inode, acked, shift } = this;
     const position: FilePosition = { name, path, inode: String(inode), ...acked, offset: acked.offset - shift };
     if (this.isComplete && !this.needsComparison) position.version = versionOf(this.stats!);
+    else if (acked === this.delivered && !this.hasUnreadBytes) position.version = UNVERIFIED;
     if (this.isRotated) position.isRotated = true;
     if (this.hasGrown) position.hasGrown = true;
     return position;

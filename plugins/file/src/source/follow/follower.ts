@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { Readable } from "node:stream";
-import { createStamp, DatasetColumns, FileDecoder, Losses, reportOversize } from "@mqb/dataset";
+import { createStamp, DatasetColumns, FileDecoder, reportOversize } from "@mqb/dataset";
 import type { Stamp } from "@mqb/formats";
 import { type EndpointStatus, isMqbError, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
@@ -11,6 +11,7 @@ import type { RecordSource } from "../consumer.ts";
 import { epochOf } from "../epoch.ts";
 import type { Records } from "../record-queue.ts";
 import { ChunkPool, type KernelBuffers } from "./chunk-pool.ts";
+import { IDLE_MS } from "./descriptors.ts";
 import type { FileReader, FileRecords } from "./file-reader.ts";
 import { type FileTable, logSkip } from "./file-table.ts";
 import { type FollowedFile, openFile, versionOf } from "./followed-file.ts";
@@ -149,7 +150,7 @@ export class Follower implements RecordSource {
     const position = sum(ackedBytes);
     const unterminatedBytes = sum(({ state, withheldBytes }) => (state === "withheld" ? withheldBytes : 0));
 
-    const details: Record<string, unknown> = { ...new Losses(this.config.path, this.context).counts };
+    const details: Record<string, unknown> = {};
     if (unterminatedBytes > 0) details["unterminatedBytes"] = unterminatedBytes;
     if (this.isFileSet) Object.assign(details, { files: files.length, files_done: sum((file) => +file.isComplete) });
     else if (files.length === 0) details["waiting"] = "the file does not exist yet";
@@ -253,6 +254,7 @@ export class Follower implements RecordSource {
   /** Whether a file is taken to have ended, so that a last line without a line break is a whole record. */
   private isFinished(file: FollowedFile): boolean {
     if (this.readsOnce) return true;
+    if (this.awaitsUpload(file)) return file.watchedQuietMs >= IDLE_MS;
     if (file.presence === "gone") return file.quietMs >= HELD_RECORD_MS;
     // A timestamp from another machine's clock is no reason to delete a file.
     if (this.table.options.isDropFolder) return file.watchedQuietMs >= QUIET_MS;
@@ -260,6 +262,13 @@ export class Follower implements RecordSource {
     const isLog = file.hasGrown || /\.log$/i.test(file.name);
     const mayContinue = isLog && !file.isRotated && file.format.config.format !== "parquet";
     return !mayContinue && file.quietMs >= QUIET_MS;
+  }
+
+  /** Whether a file of a drop folder ends within a line. Compressed data and JSON documents show their own end. */
+  private awaitsUpload({ withheldBytes, format: { config, settings } }: FollowedFile): boolean {
+    const { isDropFolder, isDraining } = this.table.options;
+    const hasOwnEnd = settings.isPacked || config.format === "json_array" || config.format === "parquet";
+    return isDropFolder && !isDraining && withheldBytes > 0 && !hasOwnEnd;
   }
 
   private isDrained(file: FollowedFile): boolean {
@@ -329,6 +338,7 @@ export class Follower implements RecordSource {
     await file.observeDescriptor();
     const hasChanged = versionOf(file.stats!) !== turn.version;
     const isOpenEnded = reader.holdsRecord || reader.needsEnd;
+    file.withheldBytes = reader.pendingBytes;
 
     if (!hasChanged && !reader.hasEnded) {
       if (isOpenEnded && this.isFinished(file)) return await this.endFile(turn);
@@ -342,7 +352,6 @@ export class Follower implements RecordSource {
     else if (reader.hasEnded || !isOpenEnded) file.state = "read";
     else file.state = reader.holdsRecord ? "held" : "withheld";
 
-    file.withheldBytes = reader.pendingBytes;
     // A drain follows a single file until it has caught up, but gives each of several only one turn, so that it ends.
     if (this.readsOnce && (file.state === "read" || this.isFileSet)) this.drained.add(file);
     if (!reader.isReusable || this.drained.has(file)) await file.closeReader();
@@ -411,15 +420,20 @@ export class Follower implements RecordSource {
 
   /** A line without its line break may still be growing, so it is withheld; the operator should know. */
   private reportWithheldLines(): void {
+    const { isDropFolder, isDraining } = this.table.options;
+    if (isDropFolder && isDraining) return;
+
     for (const file of this.table.files) {
       const isStuck = file.state === "withheld" && file.withheldBytes > 0 && file.watchedQuietMs >= QUIET_MS;
       if (!isStuck || file.presence !== "present" || this.reported.get(file) === versionOf(file.stats!)) continue;
 
       this.reported.set(file, versionOf(file.stats!));
       const withheld = `the last ${file.withheldBytes} bytes, from byte ${file.delivered.offset},`;
-      this.context.log.warn(
-        `${file.label}: ${withheld} are not delivered until a delimiter follows or the route drains`,
-      );
+      const { log } = this.context;
+      if (!isDropFolder)
+        log.warn(`${file.label}: ${withheld} are not delivered until a delimiter follows or the route drains`);
+      else if (this.awaitsUpload(file))
+        log.info(`${file.label}: ${withheld} wait for a delimiter, for up to five minutes`);
     }
   }
 }

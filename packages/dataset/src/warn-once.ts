@@ -1,0 +1,24 @@
+import { type OpenContext, sessionKey } from "@mqb/sdk";
+
+type Context = Pick<OpenContext, "session" | "log">;
+
+const WARNED = sessionKey<Set<string>>("file warnings");
+
+/** Logs the first warning of each kind in a run, however often the endpoint reconnects. */
+export function warnOnce({ session, log }: Context, kind: string, message: string): void {
+  const warned = session.ensure(WARNED, () => new Set());
+  if (!warned.has(kind)) log.warn(message);
+  warned.add(kind);
+}
+
+/** Returns the listener that gives `csv.on_mismatch: warn` its warning. */
+export function warnOfDroppedField(target: string, context: Context): (key: string) => void {
+  return (key) => {
+    const name = JSON.stringify(key.slice(0, 60));
+    warnOnce(
+      context,
+      "dropped field",
+      `${target}: csv.on_mismatch: warn omits fields without a column, such as ${name}`,
+    );
+  };
+}
