@@ -24,6 +24,10 @@ export const cdcErrors = defineErrors("MQB_CDC", {
     message: (p) => `${p.reason}, but consume: ${p.consume} requires at least one`,
     hint: "select a table, or use consume: capture_new",
   }),
+  NOT_CAPTURED: errorRow<{ subject: string; target: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot capture ${p.subject} of ${p.target}: ${p.reason}`,
+  }),
   SELF_MIRROR: errorRow<{ table: string }>({
     kind: "config",
     message: (p) => `the route would write to its own source table ${p.table}`,

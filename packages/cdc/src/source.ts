@@ -1,9 +1,12 @@
 import { fencePredecessor } from "@mqb/core/plugin";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
+import { isCopyPosition } from "@mqb/sdk/commands";
 import type { TableDescription } from "@mqb/sdk/tables";
+import { type SourceTable, sourceTableName } from "@mqb/sql/unstable";
 import { ChangeIds } from "./change-id.ts";
 import { type ChangeCheckpoint, LatestWriter } from "./checkpoint.ts";
 import { type CaptureConfig, type ConsumeMode, consumeOf } from "./config.ts";
+import { cdcErrors } from "./errors.ts";
 import type { ChangeNames, FieldOptions } from "./fields.ts";
 import type { ChangeFilter } from "./log-consumer.ts";
 import { MirrorConsumer } from "./mirror-consumer.ts";
@@ -19,6 +22,15 @@ import {
 import { ACKED, type LogReader, PARTIAL_TRANSACTION, StreamConsumer, type StreamHost } from "./stream-consumer.ts";
 
 const WARNED = sessionKey<Set<string>>("logged warnings");
+const STARTED = sessionKey("the source has opened");
+const REPORTED = sessionKey<Set<string>>("reported omissions");
+
+interface Omission {
+  /** Such as `the table public.carts`. */
+  readonly subject: string;
+  readonly reason: string;
+  readonly hint: string;
+}
 
 export interface StreamOptions {
   /** The stream has the changes after this position. */
@@ -145,6 +157,30 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
     warned.add(message);
   }
 
+  /**
+   * Reports selected data that the source cannot deliver. It refuses the start of a route. In a running route it counts as a
+   * dropped message instead, once, so that a migration of one table does not stop the others.
+   */
+  reportOmission({ subject, reason, hint }: Omission): void {
+    const { session } = this.context;
+    const error = cdcErrors.NOT_CAPTURED({ subject, target: this.target, reason }, { hint });
+    if (!session.has(STARTED)) throw error;
+
+    const reported = session.ensure(REPORTED, () => new Set());
+    if (!reported.has(subject)) this.context.reportDropped(subject, error);
+    reported.add(subject);
+  }
+
+  /**
+   * Returns the hint that shows how to exclude a table. A copy derives its name from `tables`, so the hint also pins that name.
+   * @param all The pattern for all tables.
+   * @param ownerOption The option that sets `owner`.
+   */
+  exclusionHint(table: SourceTable, all: string, ownerOption: string): string {
+    const hint = `exclude the table with tables=${String(this.config.tables ?? all)},!${sourceTableName(table)}`;
+    return isCopyPosition(this.owner) ? `${hint}&${ownerOption}=${this.owner}` : hint;
+  }
+
   /** Reads a snapshot, and then the stream if there is one. Closing the consumer disposes of this source. */
   readTables(options: PhasedOptions): Consumer {
     const { target, checkpoint, context } = this;
@@ -173,7 +209,8 @@ export abstract class CaptureSource<Config extends CaptureConfig> {
    * In a dry run, a commit must reach nothing but memory and temporary objects.
    */
   finish(consumer: Consumer, describe: (name: string | undefined) => Promise<TableDescription[]>): Consumer {
-    const { fieldChecks } = this.context;
+    const { fieldChecks, session } = this.context;
+    session.set(STARTED, true);
     if (fieldChecks && this.checkpoint) fieldChecks.store = this.checkpoint.columnStore();
 
     this.checkpoint?.guard(consumer);

@@ -188,7 +188,7 @@ export const sqlxSchema = z
       ...input,
       default: false,
       description:
-        "Read the table as a queue, and delete each row when its message is acknowledged. A queue table has the columns `id`, `payload` and `locked_until`. In mq-bridge syntax, a queue row that is not deleted is delivered again when its 60-second lease expires.",
+        "Read the table as a queue, and delete each row when its message is acknowledged. A queue table has the columns `id`, `payload` and `locked_until`. Its other columns, except `created_at`, become metadata. In mq-bridge syntax, a queue row that is not deleted is delivered again when its 60-second lease expires.",
     }),
     outbox_order: text.meta({
       ...input,
@@ -222,9 +222,9 @@ export const sqlxSchema = z
       .nullish()
       .meta({
         ...input,
-        default: "skip",
+        default: "auto",
         description:
-          "What to do with rows whose `cursor_column` is NULL. `skip` omits them. `reread` delivers them in every run, and polls for new ones. `fail` stops with an error if there is one. `auto` means `reread` if the target upserts or the source stores no checkpoint, and otherwise `fail`. If you omit the option, mqb uses `auto`, except in mq-bridge syntax without `drain_end: backlog`.",
+          "What to do with rows whose `cursor_column` is NULL. `skip` omits them. `reread` delivers them in every run, and polls for new ones. `fail` stops with an error if there is one. `auto` means `reread` if the target upserts or the source stores no checkpoint, and otherwise `fail`. With `last`, such rows count as the oldest.",
       }),
     cursor_safety: z
       .enum(["none", "snapshot", "lag"])
@@ -233,7 +233,7 @@ export const sqlxSchema = z
         ...input,
         default: "snapshot",
         description:
-          "How a cursor avoids missing a row that is committed late, as when id 7 commits after id 8 was read. `snapshot` holds rows back until no open transaction can add a smaller value. `lag` holds them back for `cursor_lag_ms`. `none` does not wait, and misses late rows. Some servers, such as replicas, cannot support `snapshot`: that is an error if you set it, and otherwise a warning. If you omit the option, a cursor on a time column also rereads its last 30 seconds if the target upserts, and logs a warning if it does not.",
+          "How a cursor avoids missing a row that is committed late, as when id 7 commits after id 8 was read. `snapshot` holds rows back until no open transaction can add a smaller value. `lag` holds them back for `cursor_lag_ms`. `none` does not wait, misses late rows, and accepts a column whose values do not increase, such as random UUIDs. If you omit the option, mqb uses `snapshot`, and a cursor on a time column also rereads its last 30 seconds. Where one of these is impossible, as on a replica or with `exactly_once`, it holds rows back for 30 seconds.",
       }),
     cursor_lag_ms: millis.meta({
       ...input,

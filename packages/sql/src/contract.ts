@@ -357,6 +357,8 @@ export interface ColumnInfo {
   /** The declared type with its modifiers, if every database of this dialect has it. */
   readonly portableType?: string | undefined;
   readonly notNull?: boolean;
+  /** What an UPDATE assigns to restore the column's default. Absent if it has none. */
+  readonly defaultSql?: string | undefined;
   /** Cannot be written. */
   readonly generated: boolean;
   /** PostgreSQL's GENERATED ALWAYS AS IDENTITY: a value can be inserted but not updated. */
@@ -374,15 +376,12 @@ export type Coercion =
       /** The decimal separator of PostgreSQL's `money`, which depends on the database's locale. */
       readonly moneyPoint?: string;
     }
-  /** PostgreSQL rounds a number for an integer column, but rejects the same fraction as text, which is what its driver sends. */
   | { readonly type: "integer" }
   | {
       readonly type: "time";
       readonly scale: number;
       readonly dropsZone: boolean;
       readonly dropsDate: boolean;
-      /** With `dropsZone`: the server accepts a time with an offset, and stores the local time. */
-      readonly ignoresOffset?: boolean;
     }
   | { readonly type: "date" }
   | { readonly type: "interval"; readonly scale: number }
@@ -497,6 +496,8 @@ export interface PreparedInsert {
   readonly signature?: string;
   /** By parameter index. */
   readonly encoders: readonly Encoder[];
+  /** How the type of each parameter changes its value, if the server reports the types. */
+  readonly coercions?: readonly (Coercion | undefined)[];
   /** Encodes a plain string, such as metadata. Throws like an encoder. */
   text(value: number, text: string): Bound;
   /** Encodes a whole payload. Throws like an encoder. */
@@ -531,8 +532,8 @@ export interface PreparedLookup {
   readonly signature?: string;
   readonly encoders: readonly Encoder[];
   text(value: number, text: string): Bound;
-  /** The driver replaces invalid UTF-8 in results with U+FFFD. */
-  readonly replacesInvalidUtf8?: boolean;
+  /** See `PreparedInsert.coercions`. */
+  readonly coercions?: readonly (Coercion | undefined)[];
   /** Runs the query for each parameter row, in order. Returns its first result as a JSON object, or `undefined`. */
   execute(rows: readonly (readonly Bound[])[], signal: AbortSignal): Promise<readonly (Buffer | undefined)[]>;
 }
@@ -631,8 +632,10 @@ export interface PreparedPages {
 
 /** Detects the transactions that may still commit rows among those that are already visible. */
 export interface Fences {
-  /** Why late commits can still be missed on this server or table. */
+  /** Why some open transactions are invisible on this server. */
   readonly limitation?: string | undefined;
+  /** Why, according to the catalog, a new row can get a smaller value at any later time. */
+  readonly disorder?: string | undefined;
   /** Call it after reading `upTo`. The rows before `from` are not of interest. */
   create(range: { readonly from: string | undefined; readonly upTo: string }, signal: AbortSignal): Promise<Fence>;
 }

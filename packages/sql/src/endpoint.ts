@@ -21,7 +21,7 @@ import { openCheckpoint, openInput } from "./open-input.ts";
 import { openOutput } from "./open-output.ts";
 import { probe } from "./probe.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
-import { replayCapabilities } from "./sink/idempotence.ts";
+import { OVERWRITES, replayCapabilities, replayEffect } from "./sink/idempotence.ts";
 import {
   changeModeOf,
   followsSourceTables,
@@ -95,6 +95,7 @@ export const sqlx = defineEndpoint<SqlxConfig>({
     },
     stateStore,
     deadLetterStore,
+    replayEffect,
     withOverwrite,
     identity,
     restartWarning,
@@ -171,9 +172,6 @@ function inputOrder(config: SqlxConfig): InputCapabilities["order"] {
   if (config.select_query != null) return /\blocked_until\b/i.test(config.select_query) ? "none" : "single-reader";
   return isQueue(config) ? "single-reader" : "kept";
 }
-
-/** Matches statements that may change existing rows. A false positive only costs concurrency. */
-const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 
 function outputCapabilities(config: SqlxConfig, context: CheckContext): OutputCapabilities {
   const replies = config.lookup_query != null;

@@ -319,12 +319,15 @@ function byTemplate(
  * failed row, so the next run would collide with the rows of those that had already been inserted.
  */
 function sequentialIfStopping(inner: Publisher, context: OpenContext, target: string): Publisher {
-  const { stopsAtFailure, routeInput, declared } = context;
+  const { stopsAtFailure, routeInput, declared, accounting } = context;
   if (!stopsAtFailure || !routeInput?.orderedCommit || declared?.ordered || declared?.idempotent) return inner;
   let previous: Promise<unknown> = Promise.resolve();
   let hasStopped = false;
   return wrapPublisher(inner, {
     send(batch, signal) {
+      // A route continues after an invalid message of a quorum queue, but its source opens after this target.
+      if (!accounting.stopsAtInvalid()) return inner.send(batch, signal);
+
       const sending = previous.then(async () => {
         if (hasStopped) throw commonErrors.NOT_ATTEMPTED({ target });
         const outcomes = await inner.send(batch, signal);

@@ -71,13 +71,18 @@ async function probeOutbox(
   }
 }
 
-/** Reports why a cursor with the default `cursor_safety` could still miss a late commit. */
+/** Reports what the catalog shows against a cursor. */
 async function probeCursor(config: SqlxConfig, database: SqlDatabase, signal: AbortSignal): Promise<ProbeResult[]> {
   const { cursor_column: cursor, cursor_safety: safety } = config;
-  if (cursor == null || (safety ?? "snapshot") !== "snapshot") return [];
+  if (cursor == null || safety === "none") return [];
   const pages = await database.preparePages({ table: parseTableName(config.table, "table"), cursor, rfc3339: false });
-  const limitation = (await pages.prepareFences?.(signal))?.limitation;
-  if (limitation === undefined) return [];
-  const detail = `a row that is committed late can be skipped: ${limitation}`;
-  return [{ check: "cursor", ok: safety == null, detail, hint: "set cursor_safety: lag" }];
+  const { disorder, limitation } = (await pages.prepareFences?.(signal)) ?? {};
+  // Whether the source will be read only once is unknown here, so this is no failure.
+  if (disorder !== undefined)
+    return [
+      { check: "cursor", ok: true, detail: `${cursor} can be read once, but not resumed or followed: ${disorder}` },
+    ];
+  if (limitation === undefined || safety !== "snapshot") return [];
+  const detail = `cursor_safety: snapshot is not supported: ${limitation}`;
+  return [{ check: "cursor", ok: false, detail, hint: "remove that option" }];
 }

@@ -15,7 +15,7 @@ export const valueOptionSchemas = {
   }),
   value_format: z.enum(["standard", "mq_bridge"]).nullish().meta({
     description:
-      "How database values are converted to and from JSON. With `standard`, a value has the same JSON however it is read, and a target rejects a number or time that its column would round. `mq_bridge` converts as mq-bridge does: for example, `char(n)` loses its padding, `bytea` in a change stream is Base64, and the database rounds. Default: `standard`. In mq-bridge syntax it is `mq_bridge`, unless the route applies change events or writes them to SQL columns.",
+      "How database values are converted to and from JSON. With `standard`, a value has the same JSON however it is read, and a target rejects a number or time that its column would round. `mq_bridge` converts as mq-bridge does: for example, `char(n)` loses its padding, `bytea` in a change stream is Base64, and the database rounds a decimal or a time to the precision of its column. Default: `standard`. In mq-bridge syntax it is `mq_bridge`, unless the route applies change events or writes them to SQL columns.",
   }),
 };
 

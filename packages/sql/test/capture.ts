@@ -20,8 +20,11 @@ export class Capture {
   readonly log: RecordingLogger;
   readonly consumer: Consumer;
   readonly session: Session;
+  /** The errors that the source has passed to `reportDropped`. */
+  readonly dropped: readonly unknown[];
 
-  private constructor(consumer: Consumer, log: RecordingLogger, session: Session) {
+  private constructor(consumer: Consumer, log: RecordingLogger, session: Session, dropped: readonly unknown[]) {
+    this.dropped = dropped;
     this.consumer = consumer;
     this.log = log;
     this.session = session;
@@ -44,7 +47,9 @@ export class Capture {
       drain: options.draining ? {} : undefined,
       positions: options.positions ?? false,
     });
-    return new Capture(await definition.input!.open(config, context), log, session);
+    const dropped: unknown[] = [];
+    context.reportDropped = (_id, error) => void dropped.push(error);
+    return new Capture(await definition.input!.open(config, context), log, session, dropped);
   }
 
   receive(max = 1000, ms = 60_000): Promise<Delivery> {

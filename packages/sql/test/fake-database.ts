@@ -8,7 +8,13 @@ import { quoteIdentifier } from "../src/table-name.ts";
 export async function openFake(methods: Partial<SqlDatabase>, config: Partial<SqlxConfig>, draining: boolean) {
   const queue = { columns: [{ name: "id" }, { name: "payload" }, { name: "locked_until" }] };
   const schemaDialect = async () => ({ quote: quoteIdentifier });
-  const database = { close: async () => {}, describe: async () => queue, schemaDialect, ...methods };
+  const database = {
+    close: async () => {},
+    describe: async () => queue,
+    traits: async () => undefined,
+    schemaDialect,
+    ...methods,
+  };
   const driver = { dialect: { name: "postgres" }, target: () => "postgres://h/d", connect: async () => database };
   const context = fakeContext({ service: () => driver as never, drain: draining ? {} : undefined });
   const consumer = await openInput({ url: "postgres://h/d", table: "t", ...config } as SqlxConfig, context);

@@ -100,16 +100,16 @@ const options = z.strictObject({
   cursor_column: identifier.nullish().meta({
     ...INPUT,
     description:
-      "A monotonically increasing integer, decimal, string, UUID, date or time column to poll by. Default: read all rows once.",
+      "A monotonically increasing integer, decimal, string, date or time column to poll by. Default: read all rows once.",
   }),
   cursor_nulls: z
     .enum(["skip", "auto", "reread", "fail"])
     .nullish()
     .meta({
       ...INPUT,
-      default: "skip",
+      default: "auto",
       description:
-        "The rows whose `cursor_column` is NULL. `skip`: omit them. `reread`: deliver them in every run, and poll for new ones. `fail`: stop if one exists. `auto`, the default of `mqb copy` and of `drain_end: backlog`: `reread` if the output upserts or no position is stored, and otherwise `fail`.",
+        "The rows whose `cursor_column` is NULL. `skip`: omit them. `reread`: deliver them in every run, and poll for new ones. `fail`: stop if one exists. `auto`: `reread` if the output upserts or no position is stored, and otherwise `fail`.",
     }),
   last: integer(1)
     .nullish()
@@ -282,9 +282,9 @@ function checkInsert(config: Config, report: Diagnostics): void {
   if (columns && Object.keys(columns).length === 0)
     report.error("columns", "columns is empty", "remove it to insert the payload's fields");
   for (const [name, value] of Object.entries(columns ?? {})) {
-    if (typeof parseColumn(value) !== "string" || !/\$\{(?:payload|metadata|message):/.test(value)) continue;
-    const message = `the value of "${name}" is not a single token, so it is stored literally`;
-    report.warning("columns", message, "compute it with a transform middleware");
+    if (parseColumn(value) !== value || !/\$\{(?:payload|metadata|message):/.test(value)) continue;
+    const message = `the value of "${name}" is not a single token, so its tokens would be stored as text`;
+    report.error("columns", message, "compute the value with an edit step, and name that field in one token");
   }
   if (config.async_insert && !config.wait_for_async_insert) {
     const message = "messages are acknowledged before ClickHouse has stored them, and can be lost";

@@ -20,13 +20,12 @@ import type { RawConfig } from "@mqb/sdk/commands";
 import {
   type OpenPass,
   OverlappingCursor,
-  outputUpserts,
   parseTypedPosition,
   type PassStart,
   TiedCursor,
   withNullRows,
 } from "@mqb/sdk/tables";
-import { MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
+import { awaitsNewRows, isRandomUuid, MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { type Client, quoteName } from "./client.ts";
 import type { Config } from "./config.ts";
 import { identity } from "./identity.ts";
@@ -99,9 +98,14 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
       return new RowConverter(client, selection.columns, binary);
     });
     const isInteger = type.name.includes("Int");
-    const mode = config.cursor_nulls ?? (context.drain?.endsAtBacklog && config.last == null ? "auto" : "skip");
-    if (type.nullable && mode === "skip" && config.cursor_nulls == null)
-      log.warn(`rows of ${target} whose cursor column "${name}" is NULL are not read; set cursor_nulls`);
+    const mode = config.cursor_nulls ?? (config.last == null ? "auto" : "skip");
+    const needsOrder = awaitsNewRows(context, isStored);
+    const unordered = (cause: string): Error =>
+      errors.INVALID_CONFIG(
+        { target, reason: `the cursor column "${name}" would skip new rows: ${cause}` },
+        { hint: "use a column whose values increase, such as the time of the insert" },
+      );
+    if (needsOrder && type.name === "UUID") throw unordered("ClickHouse sorts UUIDs by their random second half");
     const rowsFrom = rowRange(name, { type, selection });
     const greatest = async (condition: string): Promise<string | undefined> => {
       const query = `SELECT ${column} FROM ${selection.from} WHERE ${column} ${condition} ORDER BY ${column} DESC LIMIT 1`;
@@ -145,23 +149,19 @@ export const cursor: Source<Config, Client> = cursorSource<Config, Client>({
           throw errors.INVALID_CONFIG({ target, reason }, { hint: "raise batch_size, or use a unique column" });
         }
         start = { position: positionOf(rows.at(-1)!), inclusive: false };
+        if (needsOrder && isRandomUuid(start.position.slice("str:".length), context.clock.now()))
+          throw unordered("it contains random UUIDs");
         const batch = batchOf(rows.map((row) => new Message(converter.convert(row))));
         return { batch, positionAt: (index) => positionOf(rows[index]!) };
       };
     };
     // ClickHouse has no unique constraints.
-    const loadPasses = once(async () => {
-      const isReadAgain = isStored || !context.drain;
-      if (type.name.startsWith("DateTime") && isReadAgain && (await outputUpserts(context)))
-        return new OverlappingCursor(openPass, context);
-      if (type.name.startsWith("Date"))
-        log.warn(`rows that are added to ${target} with a "${name}" before the cursor's position are not read`);
-      return new TiedCursor(openPass, context);
-    });
+    const overlaps = type.name.startsWith("DateTime") && (isStored || !context.drain);
+    const passes = overlaps ? new OverlappingCursor(openPass, context) : new TiedCursor(openPass, context);
     const ordered: CursorReader = {
       intervalMs: config.polling_interval_ms ?? undefined,
       maxIntervalMs: config.max_polling_interval_ms ?? undefined,
-      read: async (after, max, signal) => (await loadPasses()).read(after ?? (await loadTail()), max, signal),
+      read: async (after, max, signal) => passes.read(after ?? (await loadTail()), max, signal),
       describe: async () => [
         { columns: (await loadConverter()).columns, primaryKey: selection.primaryKey, layout: selection.layout },
       ],
@@ -231,7 +231,7 @@ export async function describeCursor(client: Client, config: Config, signal: Abo
   if (!CURSOR_TYPE.test(type.name))
     throw invalid(
       `the cursor column "${name}" has the type ${column.type}`,
-      "use an integer, decimal, string, UUID, date or time column",
+      "use an integer, decimal, string, date or time column",
     );
   return { type, selection };
 }

@@ -90,6 +90,7 @@ const plugin: Plugin = definePlugin({
       withOverwrite,
       openTables,
       deadLetterStore,
+      replayEffect: (config) => (config.lookup_query == null ? "inserts" : undefined),
       async probe({ client, config, side, signal, target }) {
         if (side === "input")
           await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);

@@ -17,6 +17,7 @@ import {
   type Sink,
   type Writer,
 } from "@mqb/sdk";
+import { onlyInserts } from "@mqb/sdk/commands";
 import {
   CHANGE_METADATA,
   type ChangeEvent,
@@ -41,6 +42,7 @@ import { type Config, changeModeOf, validateTableName } from "./config.ts";
 import { classify, insertError, stopAtFirst } from "./errors.ts";
 import { openLoad } from "./load.ts";
 import { isText, parseRow, writeRow } from "./row.ts";
+import { rejectStoredKeys } from "./stored-keys.ts";
 import { type Column, loadTable, type Table, validateRow } from "./table.ts";
 import { layoutOf, type Sample, TableSchema } from "./table-schema.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
@@ -213,6 +215,7 @@ class RowWriter implements Writer<Row> {
     const { table, rows } = prepared;
     if (table.isLenient && table.skipsUnknownFields) this.warnOfSkippedField(table, rows);
     let { problems } = prepared;
+    if (onlyInserts(this.context)) await rejectStoredKeys(this.context, table, rows, problems, signal);
     if (this.context.stopsAtFailure) stopAtFirst(problems, target);
     try {
       if (rows.some(({ change }) => change)) problems = await this.changes.write(table, rows, problems, signal);

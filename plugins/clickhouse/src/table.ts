@@ -77,12 +77,18 @@ export function unknownField(table: Table, fields: Iterable<string>): string | u
   return undefined;
 }
 
+function hasColumnFor({ columns }: Table, fields: Iterable<string>): boolean {
+  for (const name of fields) if (columns.has(name)) return true;
+  return false;
+}
+
 /** Returns a permanent error if the table cannot store the row unchanged. */
 export function validateRow(table: Table, row: JsonObject, target: string): MqbError | undefined {
-  const unknown = unknownField(table, row.keys());
+  // Skipping the unknown fields of a row without a known one would store only defaults.
+  const fillsColumn = hasColumnFor(table, row.keys());
+  const unknown = unknownField(fillsColumn ? table : { ...table, skipsUnknownFields: false }, row.keys());
   if (unknown) {
-    // Skipping the unknown fields of a row without a known one would store only defaults.
-    const hint = [...row.keys()].some((name) => table.columns.has(name))
+    const hint = fillsColumn
       ? "add the column, choose fields with columns, or add input_format_skip_unknown_fields=1 to the URL"
       : `no field has a column; for CSV without a header, add csv.header=false&csv.columns=${[...table.columns.keys()].join(",")} to the source, with the names in the order of its cells; otherwise rename the fields with '|edit?rename.FIELD=COLUMN'`;
     return errors.REJECTED({ target, reason: `the field ${unknown} has no writable column` }, { hint });

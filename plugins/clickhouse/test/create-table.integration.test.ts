@@ -141,8 +141,11 @@ it("creates a table from JSON Lines, and adds columns in a later run too", async
     '{"id":4,"v":"1.1.0"}',
     '{"id":5,"other":1,"a\\u0000":1}',
   ];
-  expect(await load(table, "raw", lines)).toMatchObject({ delivered: 4, dropped: 1 });
-  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({ delivered: 2, dropped: 0 });
+  expect(await load(table, "raw", lines)).toMatchObject({ delivered: 4, deadLettered: 1 });
+  expect(await load(table, "raw", ['{"id":6,"late":1}', '{"id":6.5}'])).toMatchObject({
+    delivered: 2,
+    deadLettered: 0,
+  });
   expect(await sql(`SELECT * FROM ${table} ORDER BY id`)).toEqual([
     '1\t1.10\t{"a":[1]}\t\\N\t\\N',
     '2\t\\N\t"1"\t\\N\t\\N',
@@ -154,7 +157,7 @@ it("creates a table from JSON Lines, and adds columns in a later run too", async
 });
 
 it.each([
-  ["standard", { dropped: 1 }, []],
+  ["standard", { deadLettered: 1 }, []],
   ["mq_bridge", { delivered: 1, warnings: [expect.stringContaining('no column for "late"')] }, ["1"]],
 ])("adds no columns to the user's table with value_format: %s", async (value_format, result, rows) => {
   const table = await createTable("id UInt8");
@@ -208,9 +211,9 @@ it("widens inferred columns when it replaces the rows, and for csv.text", async 
 
 it.each(["ORDER BY id", "PARTITION BY id ORDER BY tuple()"])("stops at a misfit in %s", async (key) => {
   const table = await createTable("id Int64 COMMENT 'mqb:inferred'", `MergeTree ${key}`);
-  const { error, dropped } = await load(table, "csv", ["id", "A7"]);
+  const { error, dropped, deadLettered } = await load(table, "csv", ["id", "A7"]);
 
-  expect(dropped).toBe(0);
+  expect([dropped, deadLettered]).toEqual([0, 0]);
   expect(describeError(error)).toContain('the column "id", which cannot be widened');
 });
 
@@ -228,7 +231,7 @@ it("reads CSV cells by the types of an existing table", async () => {
   const lines = ["id,n,tags,flag", '1,,"[""a""]",true', "2,007,[],0", ",1,[],0"];
   expect(await load(table, "csv", lines, { output: { value_format: "standard" } })).toMatchObject({
     delivered: 1,
-    dropped: 2,
+    deadLettered: 2,
   });
   expect(await sql(`SELECT * FROM ${table}`)).toEqual(["1\t\\N\t['a']\t1"]);
 });

@@ -86,7 +86,7 @@ it("reads the rows whose cursor is NULL, unless a later run would duplicate them
   await using dir = await TempDir.create();
   const table = await createTable("id UInt8, at Nullable(UInt8)");
   await sql(`INSERT INTO ${table} VALUES (1, 1), (2, NULL)`);
-  const cursor = { table, cursor_column: "at", cursor_nulls: "auto" };
+  const cursor = { table, cursor_column: "at" };
   expect(await read(cursor)).toEqual(['{"id":2,"at":null}', '{"id":1,"at":1}']);
   const stored = { ...cursor, cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` };
   const done = await testBridge().drain({ input: { clickhouse: { url, ...stored } } });

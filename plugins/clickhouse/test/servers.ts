@@ -1,4 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createBridge, createRegistry } from "@mqb/core";
 import file from "@mqb/file";
 import { batchOf, describeError, kindOf, Message } from "@mqb/sdk";
@@ -41,8 +44,12 @@ export function testBridge() {
   const log = recordingLogger();
   const publisher = { send: sink.send.bind(sink), close: async () => {} };
   const registry = createRegistry([plugin, standard, file, fakePlugin({ collect: { publisher } })]);
-  const bridge = createBridge({ registry, log });
-  onTestFinished(async () => void (await bridge.stop()));
+  const baseDir = mkdtempSync(join(tmpdir(), "mqb-test-"));
+  const bridge = createBridge({ registry, log, baseDir });
+  onTestFinished(async () => {
+    await bridge.stop();
+    rmSync(baseDir, { recursive: true });
+  });
   async function drain(config: object) {
     const options = { output: { collect: {} }, exit_on_empty: true, startup_timeout_ms: 60_000 };
     const route = bridge.route("r", { ...options, ...config });

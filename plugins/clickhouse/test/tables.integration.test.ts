@@ -108,7 +108,7 @@ describe("source", () => {
       [18446744073709551615, NULL], map(18446744073709551615, ['é']), (1, 1.25) FROM numbers(2)`);
     const input = { clickhouse: { url, table: from, cursor_column: "id" } };
     const done = await testBridge().drain({ input, output: { clickhouse: { url, table: to } }, batch_size: 1 });
-    expect(done).toMatchObject({ outcome: "completed", accounting: { dropped: 0 } });
+    expect(done).toMatchObject({ outcome: "completed", accounting: { dropped: 0, deadLettered: 0 } });
     const dump = (table: string) => sql(`SELECT hex(formatRow('RowBinary', *)) FROM ${table} ORDER BY id`);
     expect(await dump(from)).toHaveLength(2);
     expect(await dump(to)).toEqual(await dump(from));
@@ -137,16 +137,32 @@ describe("source", () => {
     expect(read).toEqual([0, 0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
   });
 
-  it("delivers a row that later gets the value of the stored position", async () => {
+  it("delivers a row that later gets the value of the stored position, or one just before it", async () => {
     await using dir = await TempDir.create();
     const table = await createTable("c DateTime, n UInt8");
     const cursor = { cursor_column: "c", cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` };
-    for (const n of [2, 1]) {
-      await sql(`INSERT INTO ${table} VALUES ('2024-05-01 12:00:00', ${n})`);
+    for (const [n, seconds] of [
+      [2, 10],
+      [1, 10],
+      [3, 9],
+    ]) {
+      await sql(`INSERT INTO ${table} VALUES (1714564800 + ${seconds}, ${n})`);
       const { drain, texts } = testBridge();
       await drain({ input: { clickhouse: { url, table, ...cursor } } });
       expect(texts().map((text) => (JSON.parse(text) as { n: number }).n)).toEqual([n]);
     }
+  });
+
+  it.each(["UUID", "String"])("reads random UUIDs in a %s column only once", async (type) => {
+    await using dir = await TempDir.create();
+    const table = await createTable(`c ${type}`);
+    await sql(`INSERT INTO ${table} VALUES ('ffe3c1d2-5b1a-4c7e-9d20-0123456789ab')`);
+    const drain = (more: object) =>
+      testBridge().drain({ input: { clickhouse: { url, table, cursor_column: "c", ...more } } });
+    expect(await drain({})).toMatchObject({ outcome: "completed" });
+
+    const stored = drain({ cursor_id: "c", checkpoint_store: `file://${dir.file("c.json")}` });
+    expect(await stored.then(({ error }) => describeError(error), describeError)).toContain("would skip new rows");
   });
 
   it("fails if more equal values than a batch holds would be skipped", async () => {

@@ -17,15 +17,22 @@ it.each(readdirSync(ROOT))("%s", async (name) => {
   await sql(`CREATE DATABASE ${database}`);
   onTestFinished(async () => void (await sql(`DROP DATABASE ${database} SYNC`)));
   for (const statement of lines(recorded("before.ch.sql"))) await sql(statement.replace("vec.", `${database}.`));
-  const config = readFileSync(recorded("config.yaml"), "utf8")
+  let config = readFileSync(recorded("config.yaml"), "utf8")
     .replace(/\bvec\b/g, database)
     .replace("@CH@", URL_MAIN)
     .replace("@W@/cp.json", dir.file("cp.json"))
     .replace("in.jsonl", recorded("in.jsonl"))
     .replace(/(?:out|dlq)\.jsonl/g, (file) => dir.file(file));
-  expect(await testBridge().drain((parse(config) as { r: object }).r)).toMatchObject({ outcome: "completed" });
+  const drain = async () => testBridge().drain((parse(config) as { r: object }).r);
+  let table = lines(recorded("expected.dump.ch.txt"));
+  // mq-bridge stores the text of a token that is only a part of a value.
+  if (name.startsWith("741")) {
+    await expect(drain()).rejects.toThrow('the value of "n" is not a single token');
+    config = config.replace("x-${payload:id}", "x");
+    table = table.map((row) => row.replace("x-${payload:id}", "x"));
+  }
+  expect(await drain()).toMatchObject({ outcome: "completed" });
 
-  const table = lines(recorded("expected.dump.ch.txt"));
   let out = lines(recorded("expected.out.jsonl"));
   const dlq = payloads(recorded("expected.dlq.jsonl"));
   // mq-bridge rounds Int128, reads NaN and infinity as null, and replaces bytes that are not UTF-8.
@@ -36,6 +43,11 @@ it.each(readdirSync(ROOT))("%s", async (name) => {
         .replace('null,"fi":null', '"NaN","fi":"Infinity"')
         .replace(/"bin":".*"/, '"bin":"ff00"'),
     ];
+  // mq-bridge stores a row of defaults if no field has a column.
+  if (name.startsWith("743")) {
+    dlq.push('{"zzz":1}');
+    table = table.filter((row) => !row.startsWith('{"id":0,'));
+  }
   // mq-bridge repeats this row forever.
   if (name.startsWith("771")) out = [String.raw`{"k":"a\\b"}`];
 

@@ -70,6 +70,12 @@ export function bulkConnector<Config>({ expand, isTargetOnly, ...options }: Opti
   const endpoint = endpoints[options.name]!;
   const commands: EndpointCommands = {
     ...endpoint.commands,
+    replayEffect(config) {
+      // The name of the route is only the default index.
+      const { query, product } = expand(config as Config, "index");
+      if (query) return undefined;
+      return product?.documentPath ? "inserts" : "overwrites";
+    },
     probe: (config, context) => probeClient(PROBE, expand(config as Config, context.route), context),
   };
   return { endpoints: { [options.name]: { ...endpoint, commands } }, schemes };

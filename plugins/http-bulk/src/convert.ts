@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject, type JsonValue, writeJson } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import { asBuffer, type ConnectorContext, errors, kindOf, type MessageBatch, Template } from "@mqb/sdk";
+import { onlyInserts } from "@mqb/sdk/commands";
 import {
   type CellTypes,
   CHANGE_METADATA,
@@ -121,7 +122,7 @@ export class Converter {
       values: product && new RowConverter(product.keepsDigits === true, this.isBson),
       hasDocumentIds: this.isBson || product?.name === "elasticsearch",
     };
-    this.plain = this.isBson ? undefined : PlainReader.open(api);
+    this.plain = this.isBson || onlyInserts(context) ? undefined : PlainReader.open(api);
     this.cells = product?.infersTypes ? new Cells(product, context, this.index) : undefined;
     this.tables = new InputTables(context);
     this.primaryKeys = new PrimaryKeys(context);

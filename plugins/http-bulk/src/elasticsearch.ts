@@ -1,8 +1,10 @@
 import { createHash, randomUUID } from "node:crypto";
-import type { HttpClient } from "@mqb/net/http-client";
-import { type ConnectorContext, describeError, errors, type Outcome } from "@mqb/sdk";
+import type { HttpClient, HttpResponse } from "@mqb/net/http-client";
+import { type ConnectorContext, describeError, errors, failed, type Outcome } from "@mqb/sdk";
+import { onlyInserts, replayErrors } from "@mqb/sdk/commands";
 import { type Api, MAX_INDEXES } from "./api.ts";
 import type { Location, Write } from "./convert.ts";
+import { at, tryParse } from "./json.ts";
 import type { Completed } from "./stored.ts";
 
 type Post = (writes: readonly Write[], signal: AbortSignal) => Promise<readonly Outcome[] | undefined>;
@@ -37,9 +39,7 @@ export class BulkActions {
     if (this.dataStreams.has(index) || this.indexes.has(index)) return this.dataStreams.has(index);
 
     const { client } = this.context;
-    const body = `${action("update", { id: randomUUID() })}{"doc":{}}\n`;
-    const headers = { "content-type": "application/x-ndjson" };
-    const response = await client.request({ method: "POST", path: `/${index}/_bulk`, headers, body, signal });
+    const response = await this.probe(index, undefined, signal);
     const isStream = ONLY_CREATE.test(response.body.toString());
     if (!isStream && response.status >= 300) {
       const error = client.errorFor(response);
@@ -51,13 +51,27 @@ export class BulkActions {
     return isStream;
   }
 
+  /** Returns the index that receives the writes to an alias. */
+  async writeIndexOf({ index, routing }: Location, signal: AbortSignal): Promise<string> {
+    const name = at(tryParse((await this.probe(index, routing, signal)).body), "/items/0/update/_index");
+    return typeof name === "string" ? encodeURIComponent(name) : index;
+  }
+
+  private probe(index: string, routing: string | undefined, signal: AbortSignal): Promise<HttpResponse> {
+    const body = `${action("update", { id: randomUUID(), routing })}{"doc":{}}\n`;
+    const headers = { "content-type": "application/x-ndjson" };
+    return this.context.client.request({ method: "POST", path: `/${index}/_bulk`, headers, body, signal });
+  }
+
   async send(writes: readonly Completed[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const { index } = writes[0]!;
+    // A data stream accepts the action `create` of a replay, so no rejection would reveal it.
+    if (onlyInserts(this.context)) await this.isDataStream(index, signal);
     if (!this.dataStreams.has(index)) {
       try {
         const outcomes = await this.post(writes.map(this.forIndex), signal);
         const isStream = outcomes?.every((one) => one.type === "failed" && ONLY_CREATE.test(describeError(one.error)));
-        if (!isStream) return outcomes;
+        if (!isStream) return outcomes?.map(this.withoutDuplicate);
       } catch (error) {
         if (!ONLY_CREATE.test(describeError(error))) throw error;
       }
@@ -66,9 +80,14 @@ export class BulkActions {
     return this.post(writes.map(this.forDataStream), signal);
   }
 
+  /** An index gets the action `create` only in a replay, for which an existing id is not a duplicate. */
+  private readonly withoutDuplicate = (outcome: Outcome): Outcome =>
+    outcome.type === "deduplicated" ? failed(replayErrors.MAY_OVERWRITE({ target: this.context.target })) : outcome;
+
   private readonly forIndex = (write: Completed): Write => {
     const { kind, condition } = write;
     if (kind === "delete") return { ...write, before: action("delete", write).trimEnd() };
+    if (onlyInserts(this.context)) return { ...write, before: action("create", write) };
     if (!this.context.config.product!.merges || condition)
       return { ...write, before: action("index", write, condition) };
     return { ...write, before: `${action("update", write)}{"doc":`, after: ',"doc_as_upsert":true}' };

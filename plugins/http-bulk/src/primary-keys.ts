@@ -1,6 +1,7 @@
 import { JsonNumber } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
 import type { ConnectorContext } from "@mqb/sdk";
+import { onlyInserts } from "@mqb/sdk/commands";
 import { type Api, MAX_INDEXES, MQB_ID } from "./api.ts";
 import type { Change } from "./change.ts";
 import { at, tryParse } from "./json.ts";
@@ -21,6 +22,8 @@ export class PrimaryKeys {
   isNeeded(index: string, { key, event, row, table }: Change): boolean {
     const { product } = this.context.config;
     if (product?.name !== "meilisearch" || product.primaryKey || this.fields.has(index)) return false;
+    // A replay looks for the stored document, so it cannot guess the field.
+    if (onlyInserts(this.context)) return true;
     return (key ?? event ?? table) !== undefined || product.idField != null || row.has(MQB_ID);
   }
 

@@ -2,6 +2,7 @@ import { requireCodec } from "@mqb/codecs";
 import { Codings } from "@mqb/codecs/content-encoding";
 import type { HttpClient } from "@mqb/net/http-client";
 import {
+  ACCEPTED,
   batchSink,
   type ConnectorContext,
   errors,
@@ -13,6 +14,7 @@ import {
   templateParts,
   type Writer,
 } from "@mqb/sdk";
+import { onlyInserts, replayErrors } from "@mqb/sdk/commands";
 import { changeMode, declareUpserts } from "@mqb/sdk/tables";
 import type { Api, WriteKind } from "./api.ts";
 import { Converter, type Write } from "./convert.ts";
@@ -22,7 +24,8 @@ import { guardFields } from "./field-guard.ts";
 import { type Framing, framing } from "./json.ts";
 import { Mappings } from "./mappings.ts";
 import { ResultReader } from "./result.ts";
-import { StoredDocuments } from "./stored.ts";
+import { Routings } from "./routings.ts";
+import { keyOf, StoredDocuments } from "./stored.ts";
 
 /** Consecutive writes of one kind form a run, which is sent as one request per path. */
 interface Entry {
@@ -76,11 +79,12 @@ class BulkWriter implements Writer<Entry> {
   private readonly stored: StoredDocuments;
   private readonly mappings: Mappings | undefined;
   private readonly actions: BulkActions | undefined;
+  private readonly routings: Routings | undefined;
   private readonly converted = new WeakMap<MessageBatch, readonly (Write | Error)[]>();
   private isGuarding: boolean;
   private run = { number: 0, kind: "", remaining: 0 };
-  /** With `mode: update`: the ids of the current run. */
-  private readonly ids = new Set<string | undefined>();
+  /** With `mode: update` or custom routings: the ids of the current run, and their routings. */
+  private readonly ids = new Map<string | undefined, string | undefined>();
 
   constructor(context: ConnectorContext<Api, HttpClient>) {
     const { upsert, update, delete: remove, max_request_bytes: maxBytes } = context.config;
@@ -89,6 +93,7 @@ class BulkWriter implements Writer<Entry> {
     if (context.config.product?.name === "elasticsearch") {
       this.mappings = new Mappings(context);
       this.actions = new BulkActions(context, (writes, signal) => this.post(writes, signal));
+      this.routings = new Routings(context, this.actions);
     }
     this.converter = new Converter(context, this.mappings, this.actions);
     this.stored = new StoredDocuments(context);
@@ -106,6 +111,7 @@ class BulkWriter implements Writer<Entry> {
     const writes = await this.converter.convert(batch, signal);
     if (this.isGuarding) await guardFields(this.context, writes, signal);
     this.isGuarding = false;
+    this.routings?.note(writes);
     this.converted.set(batch, writes);
     await this.mappings?.flush(signal);
   }
@@ -114,14 +120,20 @@ class BulkWriter implements Writer<Entry> {
     if (index === 0) this.run.remaining = 0;
     const write = this.converted.get(batch)![index]!;
     if (write instanceof Error) throw write;
+    if (write.kind !== "upsert" && onlyInserts(this.context))
+      throw replayErrors.MAY_OVERWRITE({ target: this.context.target, reason: `it is a ${write.kind}` });
+
     const kind = write.remove ? "move" : write.kind;
     // A merge is conditional on the version that was read, which an earlier entry of the same request would change.
-    const conflicts = this.ids.has(write.id) && write.keep?.fields === "all";
+    // The routing of the stored document is read before the request too.
+    const conflicts =
+      this.ids.has(write.id) && (write.keep?.fields === "all" || this.ids.get(write.id) !== write.routing);
     if (kind !== this.run.kind || this.run.remaining === 0 || conflicts) {
       this.run = { number: this.run.number + 1, kind, remaining: this.maxPerRequest(kind) ?? Infinity };
       this.ids.clear();
     }
-    if (this.context.config.product?.merges) this.ids.add(write.id);
+    const isTracked = this.context.config.product?.merges || this.routings?.isActive;
+    if (isTracked && write.id !== undefined) this.ids.set(write.id, write.routing);
     this.run.remaining -= 1;
     return { write, run: this.run.number };
   }
@@ -156,6 +168,31 @@ class BulkWriter implements Writer<Entry> {
   }
 
   private async send(writes: readonly Write[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
+    const rejections = await this.findRejections(writes, signal);
+    if (!rejections?.size) return this.store(writes, signal);
+
+    const first = writes.findIndex((write) => rejections.has(write));
+    const admitted = this.context.stopsAtFailure
+      ? writes.slice(0, first)
+      : writes.filter((write) => !rejections.has(write));
+    const outcomes = admitted.length > 0 ? await this.store(admitted, signal) : undefined;
+    const results = new Map(admitted.map((write, i) => [write, outcomes?.[i] ?? ACCEPTED]));
+    const skipped = errors.NOT_ATTEMPTED({ target: this.context.target });
+    return writes.map((write) => results.get(write) ?? failed(rejections.get(write) ?? skipped));
+  }
+
+  /** Finds the writes that would replace a stored document which they must keep. */
+  private async findRejections(writes: readonly Write[], signal: AbortSignal): Promise<Map<Write, Error> | undefined> {
+    // Elasticsearch itself refuses to create a document that exists.
+    if (this.routings) return this.routings.findConflicts(writes, signal);
+    if (!onlyInserts(this.context)) return undefined;
+
+    const stored = await this.stored.read(writes, signal);
+    const error = replayErrors.MAY_OVERWRITE({ target: this.context.target });
+    return new Map(writes.filter((write) => stored.has(keyOf(write))).map((write) => [write, error]));
+  }
+
+  private async store(writes: readonly Write[], signal: AbortSignal): Promise<readonly Outcome[] | undefined> {
     const completed = await this.stored.complete(writes, signal);
     return this.actions ? this.actions.send(completed, signal) : this.post(completed, signal);
   }

@@ -263,6 +263,6 @@ export class StoredDocuments {
   }
 }
 
-function keyOf({ index, id, routing }: Location): string {
+export function keyOf({ index, id, routing }: Location): string {
   return JSON.stringify([index, id, routing]);
 }

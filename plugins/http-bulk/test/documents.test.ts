@@ -98,11 +98,13 @@ describe("elasticsearch", () => {
   });
 
   it("lets a payload choose the routing only where it chooses the _id", async () => {
-    const { send, sent } = await open("elasticsearch", { index: "a" });
+    const { send, sent } = await open("elasticsearch", { index: "a" }, (path) =>
+      path.includes("_mget") ? { status: 404 } : undefined,
+    );
     await send({ _id: "x", _routing: 'r","_index":"b' }, { _id: "y", _routing: null });
-    expect(sent()).toEqual([
+    expect(sent().at(-1)).toBe(
       'POST /a/_bulk {"index":{"_id":"x","routing":"r\\",\\"_index\\":\\"b"}}\n{}\n{"index":{"_id":"y"}}\n{}',
-    ]);
+    );
     const routed = { _id: "x", id: 1, _routing: "r" };
     expect(await send(change("insert", routed), { _routing: {} })).toEqual(["permanent", "permanent"]);
     const configured = await open("elasticsearch", { index: "a", id_field: "id" });

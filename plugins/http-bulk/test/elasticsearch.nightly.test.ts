@@ -1,5 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { Message } from "@mqb/sdk";
+import { ONLY_INSERTS } from "@mqb/sdk/commands";
+import { fakeContext } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { CHANGES, change, output, probe, SWAP } from "./support.ts";
 
@@ -217,6 +219,50 @@ describe.each([
 
     expect(await send({ _id: "0", _routing: "acme", op: "delete" })).toEqual(["accepted"]);
     expect(await stored()).toHaveLength(5);
+  });
+
+  it.each(["index", "update"])("rejects an id that its shard has with another routing, with mode %s", async (mode) => {
+    const { index, documents } = freshIndex(url);
+    const open = () => output("elasticsearch", { url, index, mode, operation: "${payload:op}" });
+    const routed = (_routing: string | null, id: number) => ({ _id: "7", _routing, id });
+    const first = await open();
+    expect(await first(routed("a", 1), routed("b", 2), routed("a", 3), routed(null, 4))).toEqual([
+      "accepted",
+      "permanent",
+      "accepted",
+      "permanent",
+    ]);
+
+    const later = await open();
+    expect(await later(routed("b", 5), { ...routed("b", 6), op: "delete" })).toEqual(["permanent", "permanent"]);
+    expect(await documents()).toEqual([{ id: 3 }]);
+    expect(await later({ ...routed("a", 3), op: "delete" }, routed("b", 7))).toEqual(["accepted", "accepted"]);
+  });
+
+  it("stores an id once in each shard, also through an alias of several indexes", async () => {
+    const [old, index, alias] = [await createIndex(url, {}), await createIndex(url, {}), randomUUID()];
+    const actions = [{ add: { index: old, alias } }, { add: { index, alias, is_write_index: true } }];
+    await call("POST", `${url}/_aliases`, { actions });
+    const send = await output("elasticsearch", { url, index: alias });
+
+    const outcomes = await send(...Array.from({ length: 20 }, (_, id) => ({ _id: "7", _routing: `r${id}`, id })));
+    const accepted = outcomes.flatMap((outcome, id) => (outcome === "accepted" ? { id } : []));
+    expect([accepted.length, new Set(outcomes)]).toEqual([3, new Set(["accepted", "permanent"])]);
+    expect((await search(url, index, "sort=id")).map((hit) => hit._source)).toEqual(accepted);
+  });
+
+  it.each(["index", "update"])("only creates documents in a replay, with mode %s", async (mode) => {
+    const { index, documents } = freshIndex(url);
+    await (await output("elasticsearch", { url, index, mode }))({ id: 1, version: 3 });
+    const { session } = fakeContext();
+    session.set(ONLY_INSERTS, true);
+    const replay = await output("elasticsearch", { url, index, mode }, { session });
+
+    expect(await replay({ id: 1, version: 2 }, { id: 2, version: 2 })).toEqual(["permanent", "accepted"]);
+    expect(await documents()).toEqual([
+      { id: 1, version: 3 },
+      { id: 2, version: 2 },
+    ]);
   });
 
   it("stores all events with one id in a data stream, and a redelivered one once", async () => {

@@ -497,13 +497,23 @@ class CaptureReader implements CursorReader {
     });
   }
 
+  /** MongoDB logs no event for the documents of a collection that is dropped or renamed. */
+  private reportCollectionEvent(operationType: string, token: string): void {
+    const { context } = this;
+    const event = `${operationType} event on ${context.target}`;
+    if (this.isMirror)
+      context.log.warn(`${event}: its copy is kept until a collection of that name exists, and is then replaced`);
+    else if (this.mode === "subscriber") context.log.info(event);
+    else {
+      const reason = `the documents that a ${operationType} event removes or adds have no change events`;
+      const hint = "set mirror: true to get a truncate and a new snapshot instead";
+      context.reportDropped(token, errors.INVALID_CONFIG({ target: context.target, reason }, { hint }));
+    }
+  }
+
   private convert({ _id, operationType, raw: [key, document, before] }: Change): Message | undefined {
-    const { log, target } = this.context;
     if (!key) {
-      const effect = this.isMirror
-        ? "its copy is kept until a collection of that name exists, and is then replaced"
-        : "the affected documents are not reported as deleted or inserted";
-      if (operationType !== "invalidate") log.warn(`${operationType} event on ${target}: ${effect}`);
+      if (operationType !== "invalidate") this.reportCollectionEvent(operationType, _id._data);
       return undefined;
     }
     // The document was deleted before the update was read. Its delete event follows.

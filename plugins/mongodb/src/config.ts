@@ -143,11 +143,14 @@ const options = z.strictObject({
     description:
       "Upsert, but set only the top-level fields of the message and keep the document's others. Needs `format: raw`.",
   }),
-  on_conflict: field(z.enum(["skip", "fail"]), "skip", {
-    ...OUTPUT,
-    description:
-      "For an insert whose `_id` exists with other content: `skip` counts it as a duplicate, and `fail`, the default of `mqb copy`, rejects it.",
-  }),
+  on_conflict: z
+    .enum(["skip", "fail"])
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "For an insert whose `_id` exists with other content: `skip` counts it as a duplicate, and `fail` rejects it. Default: `fail` in `mqb copy`, and for the own `_id` of a raw document unless `upsert` or `report_outcome` is set; otherwise `skip`.",
+    }),
   on_non_object: field(z.enum(["wrap", "fail"]), "wrap", {
     ...OUTPUT,
     description:

@@ -90,6 +90,7 @@ const plugin: Plugin = definePlugin({
       probe,
       copy,
       traits,
+      replayEffect: (config) => (isLookup(config) || config.request_reply ? undefined : "inserts"),
       examples: [
         { description: "Import JSON as documents", command: 'mqb copy people.json "$MONGO/shop?collection=people"' },
         { description: "Export a collection", command: 'mqb copy "$MONGO/shop?collection=people" people.jsonl' },

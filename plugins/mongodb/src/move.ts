@@ -96,9 +96,10 @@ export class Mover {
       const stored = [...names, ...names.map(exactName)].filter((name) => members.has(name));
       return new Map(stored.map((name) => [name, copyValue(members.get(name)!)]));
     }
-    const { log, target } = this.context;
-    log.warn(`a document that changed its key is not in ${target}; ${names.join(", ")} is omitted`);
-    return new Map();
+
+    const reason = `an update changes the key of a document that it lacks, and omits the unchanged value of ${names.join(", ")}`;
+    const hint = "copy the existing rows with consume: capture_all, or set REPLICA IDENTITY FULL on the source table";
+    throw errors.REJECTED({ target: this.context.target, reason }, { hint });
   }
 }
 

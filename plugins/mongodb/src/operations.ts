@@ -50,10 +50,14 @@ function merged(stored: Document, fields: Fields, path: string): Document {
   return { $mergeObjects: [stored, { $literal: fields }, ...nested] };
 }
 
-/** An envelope keeps its place in the queue, and an equal payload leaves it unchanged. */
+/**
+ * An envelope keeps its place in the queue, and an equal payload leaves it unchanged. A consumer that holds the old payload
+ * loses its claim, or its ack would delete the new one. The lock stays until it expires, so the versions keep their order.
+ */
 function updateEnvelope(envelope: Fields): Operation {
   const payload = { $literal: envelope.get("payload") };
-  const content = { payload, metadata: { $literal: envelope.get("metadata") } };
+  const claim = { $cond: [{ $ifNull: ["$claim_token", false] }, "superseded", "$$REMOVE"] };
+  const content = { payload, metadata: { $literal: envelope.get("metadata") }, claim_token: claim };
   const updated = { $mergeObjects: [{ $literal: envelope }, "$$ROOT", content] };
   return upsertWith(byId(envelope.get("_id")), { $cond: [{ $eq: ["$payload", payload] }, "$$ROOT", updated] });
 }

@@ -63,9 +63,17 @@ export interface Replace {
   readonly owner: readonly string[];
 }
 
+interface Insert {
+  readonly type: "insert";
+  readonly collection: string;
+  readonly document: Fields;
+  /** A stored document with this `_id` and other contents makes the message invalid, instead of a duplicate. */
+  readonly rejectsConflict?: boolean;
+}
+
 /** What a message does to its collection. */
 export type Write =
-  | { readonly type: "insert"; readonly collection: string; readonly document: Fields }
+  | Insert
   | Replace
   | Upsert
   | ({ readonly type: "delete" } & Location)
@@ -145,9 +153,21 @@ export class WriteBuilder {
     } else if (raw && key) id = this.keyId(key, raw, columns);
     else id = raw?.has("_id") ? this.toId(raw.get("_id")!, "_id", columns) : this.defaultId(message, raw);
     const document = this.nested(this.document(message, id, raw, columns), table);
-    if (!upsertsRows(config, this.context, isDerived)) return { type: "insert", collection, document };
+    if (!upsertsRows(config, this.context, isDerived))
+      return { type: "insert", collection, document, rejectsConflict: this.rejectsConflict(message, raw) };
     const owner = raw && key && config.upsert == null ? this.uncovered(key) : [];
     return { type: "replace", collection, document, isEnvelope: !raw, merges: config.merge, owner };
+  }
+
+  /** `id_field` and a message id name the duplicates to skip. An `_id` in the payload says nothing of the kind. */
+  private rejectsConflict({ metadata }: Message, raw: JsonObject | undefined): boolean {
+    const { config } = this.context;
+    if (config.on_conflict != null) return config.on_conflict === "fail";
+    // A load already rejects every repeated `_id`.
+    if (config.load_mode) return false;
+
+    const keepsFirst = config.upsert === false || config.report_outcome || metadata.has(CHANGE_METADATA.operation);
+    return !keepsFirst && !this.idField && raw?.has("_id") === true;
   }
 
   private tryResolve(batch: MessageBatch, index: number): string | undefined {

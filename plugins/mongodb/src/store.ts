@@ -67,6 +67,7 @@ export const store: StoreDefinition = {
     }
   },
   commands: {
+    namesTableAfterRoute: (text) => parseUrl(text).collection === undefined,
     async probe(text, context) {
       try {
         const { client, db, name, target } = await connectStore(text, context, undefined);

@@ -19,6 +19,7 @@ import {
   sleep,
   type Writer,
 } from "@mqb/sdk";
+import { onlyInserts, replayErrors } from "@mqb/sdk/commands";
 import {
   type ChangeEvent,
   type ChangeMode,
@@ -201,16 +202,16 @@ export class CollectionWriter implements Writer<Entry> {
 
   /**
    * Finds the inserts into one collection whose `_id` exists, and that must not be skipped as duplicates: those with other
-   * contents under `on_conflict: fail`, and the updates and deletes that a log cannot store.
+   * contents and `rejectsConflict`, and the updates and deletes that a log cannot store.
    */
   private async findConflicts(duplicates: readonly Entry[]): Promise<Map<Write, MqbError>> {
-    const { config, target } = this.context;
+    const { target } = this.context;
     const conflicts = new Map<Write, MqbError>();
     const logsByRow = this.logsChanges && hasRowIds(this.context);
     const inserts = duplicates.flatMap(({ write, message }) => {
       const operation = logsByRow ? alteringOperation(message.metadata) : undefined;
-      const isChecked = config.on_conflict === "fail" || operation !== undefined;
-      return write.type === "insert" && isChecked ? [{ write, document: write.document, operation }] : [];
+      const isChecked = write.type === "insert" && (write.rejectsConflict || operation !== undefined);
+      return isChecked ? [{ write, document: write.document, operation }] : [];
     });
     if (inserts.length === 0) return conflicts;
 
@@ -301,7 +302,9 @@ export class CollectionWriter implements Writer<Entry> {
       const { write } = entries[i]!;
       if (isMove(write) || write.collection !== first.collection) break;
       if (i > start && needsStoredRow(entries[i]!)) break;
-      for (const operation of operationsOf(write)) owners[operations.push(operation) - 1] = i;
+      const isInsert = write.type === "replace" && onlyInserts(this.context);
+      for (const operation of operationsOf(isInsert ? { ...write, type: "insert" } : write))
+        owners[operations.push(operation) - 1] = i;
     }
     const [index = -1, failure] = (await writeOrdered(this.db.collection(first.collection), operations)) ?? [];
     return { end: owners.at(index)! + 1, failure };
@@ -309,6 +312,7 @@ export class CollectionWriter implements Writer<Entry> {
 
   private errorOf(write: Write, cause: unknown): MqbError {
     const { target, config } = this.context;
+    if (onlyInserts(this.context) && isDuplicateId(cause)) return replayErrors.MAY_OVERWRITE({ target });
     if (write.type !== "replace" || write.owner.length === 0 || !isDuplicateId(cause))
       return classifyError(cause, target, classify);
     const reason = `a row with another ${write.owner.join(", ")} has the same id_field "${config.id_field}"`;

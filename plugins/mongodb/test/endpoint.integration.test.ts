@@ -265,13 +265,13 @@ describe("capture", () => {
 
   it("stores its start before the first read, and continues after the collection is dropped", async () => {
     const { collection, endpoint } = testCollection(db);
-    const { bridge, drain, texts, log } = testBridge();
+    const { bridge, start, drain, texts, log } = testBridge();
     const input = endpoint({ consume: "capture_new", cursor_id: "c", checkpoint_store: "my_cursors" });
     await collection.insertOne({ _id: 0 });
     await (await bridge.openConsumer(input)).close();
     await collection.insertOne({ _id: 1 });
     await collection.drop();
-    await drain({ input });
+    expect((await (await start({ input, exit_on_empty: true })).done).accounting).toMatchObject({ dropped: 1 });
     await collection.insertOne({ _id: 2 });
     await drain({ input });
     expect(texts()).toEqual(['{"_id":1}', '{"_id":2}']);

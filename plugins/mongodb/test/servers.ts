@@ -1,4 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { createBridge, createRegistry, type Route } from "@mqb/core";
 import { batchOf, describeError, kindOf, Message, type Plugin } from "@mqb/sdk";
 import { CollectingPublisher, fakePlugin, recordingLogger } from "@mqb/testkit";
@@ -45,10 +48,12 @@ export function testBridge(...plugins: Plugin[]) {
   // The wrapper keeps the sink open when a route reconnects.
   const publisher = { send: sink.send.bind(sink), close: async () => {} };
   const registry = createRegistry([plugin, fakePlugin({ collect: { publisher } }), ...plugins]);
-  const bridge = createBridge({ registry, log });
+  const baseDir = mkdtempSync(join(tmpdir(), "mqb-test-"));
+  const bridge = createBridge({ registry, log, baseDir });
   onTestFinished(async () => {
     sink.release();
     await bridge.stop();
+    rmSync(baseDir, { recursive: true, force: true });
   });
   const start = async (config: object, name = uniqueName()): Promise<Route> => {
     const defaults = { output: { collect: {} }, reconnect_interval_ms: 20, startup_timeout_ms: WAIT_MS };

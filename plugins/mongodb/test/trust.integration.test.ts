@@ -39,7 +39,8 @@ describe("sink", () => {
     const name = " dup key: { _id: 1 }";
     await collection.insertMany([{ _id: 1, "first name": name }, { _id: { tenant: "a", n: 1 } }]);
     const rows = [{ _id: 1 }, { _id: 2, "first name": name }, { _id: { tenant: "a", n: 2 } }];
-    const results = await testBridge().send(endpoint({ format: "raw" }), ...rows.map((row) => JSON.stringify(row)));
+    const output = endpoint({ format: "raw", on_conflict: "skip" });
+    const results = await testBridge().send(output, ...rows.map((row) => JSON.stringify(row)));
     expect(results).toEqual(["deduplicated", permanent("first name"), permanent("tenant")]);
   });
 

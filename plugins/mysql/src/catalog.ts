@@ -40,6 +40,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
       // MariaDB has types that MySQL lacks, and stores JSON as text.
       portableType: /^(?:json|uuid|inet[46])$/.test(base) ? undefined : type,
       notNull: nullable === "NO",
+      defaultSql: row[5] === null ? undefined : "DEFAULT",
       coercion: coercionOf(base, type, session.isMariaDb),
       ignoresCase: collation.endsWith("_ci"),
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),

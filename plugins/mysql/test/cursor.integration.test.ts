@@ -21,11 +21,11 @@ const input = (table: string, cursor_column: string, more = {}) => ({
 const ids = (texts: readonly string[]) => texts.map((text) => (JSON.parse(text) as { id: number }).id);
 
 describe("rows in the order of a column", () => {
-  it("skip NULL values, and keep rows with equal values together", async () => {
+  it("deliver NULL values first, and keep rows with equal values together", async () => {
     await rows(
       "CREATE TABLE ties (id INT, k VARCHAR(9)); INSERT INTO ties VALUES (1,'a'),(2,'b'),(3,'b'),(4,'b'),(5,NULL),(6,'c')",
     );
-    expect(ids(await read(input("ties", "k"), 3))).toEqual([1, 2, 3, 4, 6]);
+    expect(ids(await read(input("ties", "k"), 3))).toEqual([5, 1, 2, 3, 4, 6]);
   });
 
   it("arrive once each if the collation treats different values as equal", async () => {
@@ -68,7 +68,7 @@ describe("rows in the order of a column", () => {
     const found = ids(await read(input(table, "k", { cursor_id: "c" }), 1));
     expect([...found].sort()).toEqual(values.map((_, i) => i));
     await rows(`INSERT INTO ${table} VALUES (99, NULL)`);
-    expect(await read(input(table, "k", { cursor_id: "c" }), 1)).toEqual([]);
+    expect(await read(input(table, "k", { cursor_id: "c", cursor_nulls: "skip" }), 1)).toEqual([]);
   });
 
   it("of an unsupported type are rejected at startup", async () => {

@@ -150,13 +150,15 @@ describe("rows written by columns", () => {
     ]);
   });
 
-  it("merge unmapped fields into the extra column, whose own keys take precedence", async () => {
+  it("merge unmapped fields into the extra column, unless its own object has another value", async () => {
     await rows("CREATE TABLE extra (id INT, more JSON)");
-    await send({ ...columns("extra"), extra_column: "more" }, [
+    const failed = await send({ ...columns("extra"), extra_column: "more" }, [
       '{"id":1,"x":1.50,"y":[1]}',
-      '{"id":2,"more":{"x":0},"x":1,"z":2}',
+      '{"id":2,"more":{"x":0},"x":0,"z":2}',
       '{"q":true}',
+      '{"id":3,"more":{"x":0},"x":1}',
     ]);
+    expect([...failed.keys()]).toEqual([3]);
     expect(await rows("SELECT id, more FROM extra ORDER BY id")).toEqual([
       [null, await storedJson('{"q":true}')],
       ["1", await storedJson('{"x":1.50,"y":[1]}')],

@@ -35,7 +35,8 @@ const baseType = (alias: string): string => `(
 const columnsOf = (attributes: string): string => `
 SELECT a.attname, ${quotedTypeName("t", "tn")}, ${plainTypeName("b", "bn")},
   a.attgenerated <> '', a.attidentity = 'a', format_type(coalesce(e.typarray, b.oid), greatest(a.atttypmod, b.modifier, e.modifier)),
-  a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A', 1000::money::text, current_setting('server_version_num')
+  a.attnotnull, coalesce(e.typarray, b.oid) < 10000, b.typcategory = 'A', 1000::money::text, current_setting('server_version_num'),
+  a.atthasdef
 FROM (${attributes}) a
 CROSS JOIN ${typeWith("a.atttypid")} t
 JOIN pg_namespace tn ON tn.oid = t.typnamespace
@@ -49,7 +50,7 @@ ORDER BY a.attnum`;
 const TABLE_ATTRIBUTES =
   "SELECT * FROM pg_attribute WHERE attrelid = (SELECT $1::text::regclass) AND attnum > 0 AND NOT attisdropped";
 const QUERY_ATTRIBUTES = `
-SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull
+SELECT *, ''::text AS attgenerated, ''::text AS attidentity, false AS attnotnull, false AS atthasdef
 FROM unnest($1::text[], $2::oid[], $3::int[]) WITH ORDINALITY AS q(attname, atttypid, atttypmod, attnum)`;
 
 /** The table `c` with one of the two `candidateNames` in `$1` and `$2`. The first column tells whether it is the first. */
@@ -164,6 +165,7 @@ async function readColumns(
       isArray,
       thousand,
       version,
+      hasDefault,
     ]): ColumnInfo => ({
       name: column!,
       type: type!,
@@ -171,6 +173,7 @@ async function readColumns(
       neutral: neutralType(declared!),
       portableType: portableTypeOf(declared!, builtIn === "t", isArray === "t"),
       notNull: notNull === "t",
+      defaultSql: hasDefault === "t" ? "DEFAULT" : undefined,
       generated: generated === "t",
       identity: identity === "t",
       coercion: coercionOf(declared!, thousand!, Number(version)),
@@ -201,7 +204,6 @@ function coercionOf(declared: string, thousand: string, version: number): Coerci
       scale: Number(scale ?? 6),
       dropsZone: declared.includes("without"),
       dropsDate: !declared.startsWith("timestamp"),
-      ignoresOffset: true,
     };
   if (/^jsonb?$/.test(declared)) return { type: "json", strings: "keep" };
   if (/^character(?: varying)?\(\d+\)$/.test(declared))

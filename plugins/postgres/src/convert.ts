@@ -9,7 +9,7 @@ import {
   readString,
   writeJson,
 } from "@mqb/json";
-import { type Encoder, rejected, wellFormed } from "@mqb/sql/unstable";
+import { type Coercion, type Encoder, rejected, wellFormed } from "@mqb/sql/unstable";
 
 export interface PgType {
   /** The qualified name without modifiers: `pg_catalog.int4`. */
@@ -58,6 +58,12 @@ export function tokenEncoder(type: PgType): Encoder {
   if (/\.jsonb?$/.test(base)) return (kind, bytes, start, end) => checked(textOf(kind, bytes, start, end), "a value");
   if (base.endsWith(".bytea")) return (kind, bytes, start, end) => bytesText(textOf(kind, bytes, start, end), false);
   return valueEncoder(type, "a value");
+}
+
+/** The checks for a parameter whose column is unknown, as in an UPDATE or after a cast. */
+export function parameterCoercion({ base }: PgType): Coercion | undefined {
+  if (/^pg_catalog\.jsonb?$/.test(base)) return { type: "json", strings: "parse" };
+  return base === "pg_catalog.timestamp" ? { type: "time", scale: 6, dropsZone: true, dropsDate: false } : undefined;
 }
 
 function valueEncoder(type: PgType, what: string): Encoder {

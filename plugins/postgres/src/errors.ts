@@ -47,7 +47,7 @@ export const errors = defineErrors("MQB_POSTGRES", {
     kind: "permanent",
     message: (p) =>
       `the replication slot "${p.slot}" of ${p.target} was dropped or lost in a failover; a new slot would skip the changes since then`,
-    hint: "connect to a server that has the slot, or accept the gap: run mqb checkpoint reset if there is a checkpoint_store, empty the target, and restart with consume: capture_all",
+    hint: "connect to a server that has the slot, or accept the gap: run mqb checkpoint reset, empty the target, and restart with consume: capture_all",
   }),
   REPEATED_KEY_CHANGE: errorRow<{ table: string }>({
     kind: "config",

@@ -15,11 +15,11 @@ const rows = (query: string) => sql(query, database.url);
 const ids = (texts: readonly string[]) => texts.map((text) => (JSON.parse(text) as { id: number }).id);
 
 describe("rows in the order of a column", () => {
-  it("skip NULL values, and keep rows with equal values together", async () => {
+  it("begin with NULL values, and keep rows with equal values together", async () => {
     await rows(
       "CREATE TABLE ties (id int, k text); INSERT INTO ties VALUES (1,'a'),(2,'b'),(3,'b'),(4,'b'),(5,NULL),(6,'c')",
     );
-    expect(ids(await read({ url: database.url, table: "ties", cursor_column: "k" }, 3))).toEqual([1, 2, 3, 4, 6]);
+    expect(ids(await read({ url: database.url, table: "ties", cursor_column: "k" }, 3))).toEqual([5, 1, 2, 3, 4, 6]);
   });
 
   it("resume after the last acked row, and include new rows", async () => {

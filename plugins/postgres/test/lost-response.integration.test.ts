@@ -55,7 +55,7 @@ describe("rows whose commit response was lost", () => {
     onTestFinished(async () => void (await route.stop()));
     await route.start();
     await eventually(() => route.status().accounting.delivered === 3, "the rows");
-    expect(route.status().accounting).toMatchObject({ nacked: 3, dropped: 0 });
+    expect(route.status().accounting).toMatchObject({ nacked: 3, dropped: 0, deadLettered: 0 });
     expect(await sql(`SELECT string_agg(id::text, ',' ORDER BY id) FROM ${table}`, database.url)).toEqual([[ids]]);
     expect(JSON.stringify(log.entries)).toMatch(expectedLog);
   });

@@ -80,15 +80,16 @@ describe("columns", () => {
     expect(await rows("SELECT count(*) FROM public.t")).toEqual([["0"]]);
   });
 
-  it("that the table lacks are merged into the extra column, whose own keys take precedence", async () => {
+  it("that the table lacks are merged into the extra column, unless its own object has another value", async () => {
     await rows("CREATE TABLE extra (id int, rest jsonb)");
     const options = { url: database.url, table: "extra", columns: "auto", extra_column: "rest" };
     const payloads = [
       '{"id":1,"b":235191684988928001,"c":{"d":null}}',
-      '{"id":2,"b":1,"rest":{"b":2,"e":3}}',
+      '{"id":2,"b":2,"rest":{"b":2,"e":3}}',
       '{"id":3}',
+      '{"id":4,"b":1,"rest":{"b":2}}',
     ];
-    expect(await send(options, payloads)).toEqual(new Map());
+    expect([...(await send(options, payloads)).keys()]).toEqual([3]);
     expect(await rows("SELECT rest FROM extra ORDER BY id")).toEqual([
       ['{"b": 235191684988928001, "c": {"d": null}}'],
       ['{"b": 2, "e": 3}'],
@@ -148,7 +149,7 @@ it("rows keep their column order, and extension types are strings", async () => 
 });
 
 it.each([
-  ["a sequence with a cache", { cursor_column: "cached" }, /committed late can be skipped.*10 numbers at once/],
+  ["a sequence with a cache", { cursor_column: "cached" }, /not resumed or followed.*10 numbers at once/],
   ["the default", {}, undefined],
 ])("a probe reports what a cursor can skip: %s", async (_, more, pattern) => {
   await rows(

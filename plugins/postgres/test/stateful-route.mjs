@@ -27,7 +27,8 @@ const route = bridge.route("r", {
     file: { path: `${name}.in.jsonl`, format: "raw", mode: "group_subscribe", group_id: name },
     middlewares: [middlewares[middleware]],
   },
-  output: { file: { path: `${name}.out.jsonl`, format: "raw" } },
+  // A shared sync would delay the acks, so that a kill repeats more than the batches in flight.
+  output: { file: { path: `${name}.out.jsonl`, format: "raw", fsync: "batch" } },
 });
 await route.start();
 process.stdout.write("started\n");

@@ -23,7 +23,8 @@ import { freshDatabase } from "./server.ts";
  */
 const DIFFERENT: Readonly<Record<string, string>> = {
   "603-pg-out-insert-query-typed-text-column": "numbers keep their digits; an object or array is never NULL",
-  "605-pg-out-insert-query-bigint": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
+  "605-pg-out-insert-query-bigint":
+    "a value takes the column's type; a fraction is rejected; NULL is NULL; an object or array is never NULL",
   "606-pg-out-insert-query-float8": "a value takes the column's type; NULL is NULL; an object or array is never NULL",
   "607-pg-out-insert-query-numeric": "numbers keep their digits; NULL is NULL; an object or array is never NULL",
   "609-pg-out-insert-query-jsonb": "a value takes the column's type",
@@ -31,10 +32,12 @@ const DIFFERENT: Readonly<Record<string, string>> = {
   "614-pg-out-columns-auto-types": "numbers keep their digits; a string in a json column stays a JSON string",
   "618-pg-out-columns-auto-null-vs-missing": "the rejected row consumes no sequence value before the others",
   "622-pg-out-bulk-copy-columns-auto": "numbers keep their digits",
+  "626-pg-queue-foreign-columns": "the other columns are delivered as metadata",
   "629-pg-cursor-every-type": "NaN and the infinities are strings",
   "630-pg-cursor-every-type-rfc3339": "an infinite time is not null, and a BC date keeps its era",
   "631-pg-cursor-db-timezone": "the format of intervals does not depend on the database's intervalstyle",
   "635-pg-cursor-ties-too-many": "the position of the rows delivered before the failure is stored",
+  "638-pg-cursor-timestamp-column": "a row up to 30 seconds behind the position is delivered",
   "643-pg-cursor-citext-column": "types of extensions are read",
   "761-aggregate-postgres": "the result of an expression has no trailing zeros",
   "766-pg-queue-text-payload": "the payload column may be text",
@@ -43,6 +46,7 @@ const DIFFERENT: Readonly<Record<string, string>> = {
   "775-pg-cursor-upper-case-column": "uppercase names are resolved",
   "783-pg-cursor-to-pg-columns": "bytes and JSON survive a copy between tables",
   "791-pg-out-null-without-cast": "NULL needs no cast",
+  "794-pg-cursor-null-values": "rows whose cursor is NULL are delivered",
 };
 
 interface Vector {

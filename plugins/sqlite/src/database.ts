@@ -5,6 +5,7 @@ import {
   followColumns,
   qualifiedName,
   quoteIdentifier,
+  quoteString,
   requiringTable,
   type SqlDatabase,
   type SqlValue,
@@ -110,21 +111,28 @@ async function validateStatement(session: Access, whole: readonly (string | numb
   }
 }
 
+/** SQLite has no `SET column = DEFAULT`. In a default, a bare or double-quoted word is a string and not a column. */
+function defaultExpression(text: string): string {
+  const word = /^(?!(?:null|true|false|current_(?:date|time|timestamp))$)(?:([a-z_]\w*)|"([^"]*)")$/i.exec(text);
+  return word ? quoteString(word[1] ?? word[2]!) : `(${text})`;
+}
+
 function describeTable(session: Access, table: TableName): TableInfo | undefined {
   const schema = table.schema ?? null;
   const rows = session
-    .prepare('SELECT name, type, hidden, pk, "notnull" FROM pragma_table_xinfo(?, ?) ORDER BY cid')
-    .all(table.table, schema ?? "main") as [string, string, bigint, bigint, bigint][];
+    .prepare('SELECT name, type, hidden, pk, "notnull", dflt_value FROM pragma_table_xinfo(?, ?) ORDER BY cid')
+    .all(table.table, schema ?? "main") as [string, string, bigint, bigint, bigint, string | null][];
   if (rows.length === 0) return undefined;
   const columns = rows
     .filter(([, , hidden]) => hidden !== 1n)
     .map(
-      ([name, type, hidden, , notNull]): ColumnInfo => ({
+      ([name, type, hidden, , notNull, initial]): ColumnInfo => ({
         name,
         type,
         neutral: neutralType(type),
         portableType: /^[\w ]+(?:\([\d, ]+\))?$/.test(type) ? type : undefined,
         notNull: notNull === 1n,
+        defaultSql: initial === null ? undefined : defaultExpression(initial),
         generated: hidden === 2n || hidden === 3n,
         coercion: coercionOf(type),
       }),

@@ -75,9 +75,9 @@ it.each([
   expect(ids()).toEqual([1, 2, 3]);
 });
 
-it("skips them in a plain route", async () => {
+it("delivers them in a plain route", async () => {
   const { drain } = await setUp("(1, 1, 1), (2, NULL, 2)");
-  expect(await drain({}, {}, {})).toBe(1);
+  expect(await drain({}, {}, {})).toBe(2);
 });
 
 it("delivers each of them once while it follows", async () => {
@@ -91,7 +91,7 @@ it("delivers each of them once while it follows", async () => {
 
 it("stops following when one appears that the target could duplicate", async () => {
   const { from, start, ids } = await setUp("(1, 1, 1)", KEYLESS);
-  const route = await start({ cursor_nulls: "auto" }, {}, {});
+  const route = await start({}, {}, {});
   await expect.poll(ids).toEqual([1]);
   from.exec("INSERT INTO t VALUES (2, NULL, 2)");
   expect(describeError((await route.done).error)).toContain("cursor_column a is NULL");

@@ -130,10 +130,11 @@ describe("rows written by columns", () => {
     expect(await sql(path, "SELECT count(*), count(DISTINCT n) FROM picky")).toEqual([[1998n, 1998n]]);
   });
 
-  it("merge unmapped fields into the extra column, whose own keys take precedence", async () => {
+  it("merge unmapped fields into the extra column, unless its own object has another value", async () => {
     await sql(path, "CREATE TABLE extra (id INTEGER, more TEXT)");
     const options = { ...columns("extra"), extra_column: "more" };
-    await send(options, ['{"id":1,"x":1.50,"y":[1]}', '{"id":2,"more":{"x":0},"x":1,"z":2}', '{"id":3}', '{"q":1}']);
+    await send(options, ['{"id":1,"x":1.50,"y":[1]}', '{"id":2,"more":{"x":0},"x":0,"z":2}', '{"id":3}', '{"q":1}']);
+    expect((await send(options, ['{"id":4,"more":{"x":0},"x":1}'])).size).toBe(1);
     expect(await sql(path, "SELECT id, more FROM extra ORDER BY rowid")).toEqual([
       [1n, '{"x":1.50,"y":[1]}'],
       [2n, '{"x":0,"z":2}'],

@@ -32,6 +32,12 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     ).toEqual(["9|99999|1|NULL|NULL|0|x", "10|01234|123456789012345678901|1.25|2031-04-05|1|"]);
   });
 
+  it("reads a CSV cell as JSON text for a JSON column", async () => {
+    const csv = 'id,v\n1,"{""a"":1}"\n2,[1]\n3,true\n';
+    const database = await loadCsv(csv, {}, "CREATE TABLE t (id int, v json)");
+    expect(await database.query("SELECT v FROM t ORDER BY id")).toEqual(['{"a":1}', "[1]", "true"]);
+  });
+
   it("infers from the rows after the first batch", async () => {
     const database = await loadCsv(
       "id,code,amount,day\n1,7,5,2031-04-05\n2,007,1.125,2031-02-30\n3,8,12345678901234567890.125,soon\n",
@@ -83,7 +89,7 @@ describe.each(["postgres", "mariadb", "sqlite"] as const)("%s", (server) => {
     expect(await database.query("SELECT * FROM t")).toEqual(["2"]);
   });
 
-  it("stops at a described field that an existing table has no column for", async () => {
+  it("rejects a CSV field that an existing table has no column for", async () => {
     await expect(loadCsv("id,note\n1,x\n", {}, "CREATE TABLE t (id int)")).rejects.toThrow(/no column for note/);
   });
 

@@ -154,7 +154,11 @@ export async function drain(config: object): Promise<void> {
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
   try {
-    const route = bridge.route("copy", { ...config, exit_on_empty: true, startup_timeout_ms: 60_000 });
+    const route = bridge.route(
+      "copy",
+      { ...config, exit_on_empty: true, startup_timeout_ms: 60_000 },
+      { letterFile: false },
+    );
     await route.start();
     expect(await route.done, JSON.stringify(log.entries)).toMatchObject({
       outcome: "completed",

@@ -1,6 +1,6 @@
 import { endpointFromUri } from "@mqb/config";
 import { createBridge } from "@mqb/core";
-import { describeError } from "@mqb/sdk";
+import { describeError, systemClock } from "@mqb/sdk";
 import { recordingLogger, TempDir } from "@mqb/testkit";
 import { createConnection } from "mysql2/promise";
 import pg from "pg";
@@ -39,6 +39,29 @@ export async function cursorOn(url: string, options: object, route: object = {})
     });
     const lines = (await dir.read(name).catch(() => "")).split("\n").filter((line) => line !== "");
     return { ...result, rows: lines.map((line) => (JSON.parse(line) as { v: string }).v) };
+  };
+}
+
+/** Follows table `t` with a clock that the test can move forward. `rows` has the `v` of each delivered row. */
+export async function follow(url: string, options: object) {
+  let skippedMs = 0;
+  const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + skippedMs };
+  const dir = await TempDir.create();
+  const bridge = createBridge({ registry, clock, log: recordingLogger() });
+  onTestFinished(async () => {
+    await bridge.stop();
+    await dir.remove();
+  });
+  const route = bridge.route("r", {
+    input: { sqlx: { url, table: "t", polling_interval_ms: 5, ...options } },
+    output: { file: { path: dir.file("out.jsonl"), format: "raw" } },
+    startup_timeout_ms: 60_000,
+  });
+  await route.start();
+  return {
+    isWaiting: () => route.status().input?.details?.["waits_for_transactions"] === true,
+    skip: (ms: number) => void (skippedMs += ms),
+    rows: async () => Array.from((await dir.read("out.jsonl").catch(() => "")).matchAll(/"v":"(.*?)"/g), ([, v]) => v),
   };
 }
 
@@ -115,6 +138,22 @@ export function testIncremental(server: Server): void {
     await source.query(`UPDATE t SET v = 'new', at = ${LATER} WHERE tenant = 'a'`);
     await run(route);
     expect(await target.query("SELECT tenant, v FROM t ORDER BY tenant")).toEqual(["a|new", "b|other"]);
+  });
+
+  it("reads random UUIDs once, but rejects them if it must find new rows", async () => {
+    const db = await createDatabase(
+      server,
+      `CREATE TABLE t (id ${isPostgres(server) ? "uuid" : "char(36)"} PRIMARY KEY, v text)`,
+      "INSERT INTO t VALUES ('3fe3c1d2-5b1a-4c7e-9d20-0123456789ab', 'a'), ('9b7e1c52-3f0a-4d6b-8a51-7c2e9f04b1d3', 'b')",
+    );
+    const drain = await cursorOn(db.url, { cursor_column: "id" });
+    await expect(drain()).rejects.toSatisfy((error) => describeError(error).includes("random UUIDs"));
+    expect((await drain({ cursor_id: null, checkpoint_store: null })).rows).toEqual(["a", "b"]);
+    expect((await drain({ cursor_safety: "none" })).rows).toEqual(["a", "b"]);
+
+    const backfill = { sqlx: { url: db.url, table: "t", cursor_column: "id", cursor_id: "backfill" } };
+    const input = { sequence: { endpoints: [backfill, { sqlx: { url: db.url, table: "t" } }] } };
+    expect(await run({ input, output: { null: {} } })).toMatchObject({ outcome: "completed" });
   });
 
   it("logs the creation of the table for its position", async () => {

@@ -1,8 +1,9 @@
+import { describeError } from "@mqb/sdk";
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { runCli } from "./cli.ts";
 import { createDatabase, serverUrl, uri } from "./databases.ts";
-import { cursorOn, LATER, NOON, openTransaction, SHORT_WAIT, testIncremental } from "./incremental-suite.ts";
+import { cursorOn, follow, LATER, NOON, openTransaction, SHORT_WAIT, testIncremental } from "./incremental-suite.ts";
 
 describe.each(["postgres", "mariadb", "sqlite"] as const)("a cursor on %s", testIncremental);
 
@@ -20,7 +21,6 @@ describe("a cursor on PostgreSQL", () => {
   it.each([
     ["through PgBouncer", [SERIAL], "t", (name: string) => serverUrl("pgbouncer_transaction", name)],
     ["with only SELECT", [SERIAL, GRANT], "t", unprivileged],
-    ["without access to pg_locks", [SERIAL, GRANT, "REVOKE SELECT ON pg_locks FROM PUBLIC"], "t", unprivileged],
     ["into a partition", PARTITIONED, "u", direct],
     ["into the table of a view", VIEW, "u", direct],
   ])("delivers a late commit %s", async (_, statements, table, url) => {
@@ -30,8 +30,19 @@ describe("a cursor on PostgreSQL", () => {
     const drain = await cursorOn(url(db.name), { cursor_column: "id" });
     await drain(SHORT_WAIT);
     await early("COMMIT");
-    // Without pg_locks, the transactions of other tests can delay the position, but not the rows.
-    expect((await drain({ cursor_wait_ms: 1000 })).rows).toEqual(["a", "b"]);
+    expect((await drain()).rows).toEqual(["a", "b"]);
+  });
+
+  it("without access to pg_locks, waits for the lag and then for the transactions that have written", async () => {
+    const db = await createDatabase("postgres", SERIAL, GRANT, "REVOKE SELECT ON pg_locks FROM PUBLIC");
+    await db.query("INSERT INTO t VALUES (2, 'b')");
+    const cursor = await follow(unprivileged(db.name), { cursor_column: "id" });
+    await expect.poll(cursor.isWaiting).toBe(true);
+    const early = await openTransaction(db, "INSERT INTO t VALUES (1, 'a')");
+    cursor.skip(30_000);
+    await db.query("SELECT pg_sleep(0.2)");
+    await early("COMMIT");
+    await expect.poll(cursor.rows).toEqual(["a", "b"]);
   });
 
   it("delivers new rows but keeps its position while an older transaction could still write its now()", async () => {
@@ -56,12 +67,27 @@ describe("a cursor on PostgreSQL", () => {
     expect((await drain()).rows).toEqual([]);
   });
 
-  it("reads from a sequence with a cache by default, with a warning", async () => {
-    const db = await createDatabase("postgres", SERIAL, "ALTER SEQUENCE t_id_seq CACHE 10");
+  it.each([
+    ["int GENERATED ALWAYS AS IDENTITY (CACHE 10)", "10 numbers at once"],
+    ["uuid DEFAULT gen_random_uuid()", "its default is a random UUID"],
+  ])("rejects an id %s before the first row, unless it is read once", async (type, cause) => {
+    const db = await createDatabase("postgres", `CREATE TABLE t (id ${type} PRIMARY KEY, v text)`);
+    const drain = await cursorOn(db.url, { cursor_column: "id" });
+    for (const options of [{}, { cursor_safety: "lag", cursor_lag_ms: 1 }])
+      await expect(drain(options)).rejects.toSatisfy((error) => describeError(error).includes(cause));
+
     await db.query("INSERT INTO t (v) VALUES ('a')");
-    const { rows, log } = await (await cursorOn(db.url, { cursor_column: "id" }))();
-    expect(rows).toEqual(["a"]);
-    expect(log.at("warn")).toEqual([expect.stringContaining("10 numbers at once")]);
+    expect((await drain({ cursor_id: null, checkpoint_store: null })).rows).toEqual(["a"]);
+    expect((await drain({ cursor_safety: "none" })).rows).toEqual(["a"]);
+  });
+
+  it("accepts ordered UUIDs in a column with a random default", async () => {
+    const db = await createDatabase(
+      "postgres",
+      "CREATE TABLE t (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), v text)",
+      "INSERT INTO t VALUES ('018b76da-a800-7000-8000-000000000000', 'a')",
+    );
+    expect((await (await cursorOn(db.url, { cursor_column: "id" }))()).rows).toEqual(["a"]);
   });
 });
 

@@ -1,8 +1,7 @@
-import { createBridge } from "@mqb/core";
-import { recordingLogger, TempDir } from "@mqb/testkit";
+import { TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { testCursor } from "./cursor-suite.ts";
-import { cdcInput, createDatabase, drain, openSink, registry, type Server } from "./databases.ts";
+import { cdcInput, createDatabase, drain, openSink, type Server } from "./databases.ts";
 import { ALL, change, ENVIRONMENT_FAULT, INSERT, rejected, TABLE, testSink } from "./sink-suite.ts";
 
 /** The behavior that MariaDB and all MySQL versions share. */
@@ -84,7 +83,7 @@ export function testMysql(server: Server): void {
     expect(await db.query(ALL)).toEqual(["127|1"]);
   });
 
-  it("mysql_cdc warns exactly if the server does not log cascaded deletes", async () => {
+  it("mysql_cdc refuses to start exactly if the server does not log cascaded deletes", async () => {
     await using dir = await TempDir.create();
     const source = await createDatabase(
       server,
@@ -96,15 +95,11 @@ export function testMysql(server: Server): void {
     const target = await createDatabase("sqlite", TABLE);
     const input = cdcInput(source, dir);
     const route = { input, output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } } };
+    if (server !== "mysql9") return await expect(drain(route)).rejects.toThrow(`all changes of ${source.name}.t of`);
+
     await drain(route);
     await source.query("DELETE FROM parent");
     await drain(route);
-    const log = recordingLogger();
-    await (await createBridge({ registry, log }).openConsumer(input)).close();
-    const isLogged = server === "mysql9";
-    expect(await target.query(ALL)).toEqual(isLogged ? [] : ["1|1"]);
-    expect(log.entries.filter(({ level }) => level === "warn").map(({ message }) => message)).toEqual(
-      isLogged ? [] : [expect.stringContaining(`not captured for ${source.name}.t;`)],
-    );
+    expect(await target.query(ALL)).toEqual([]);
   });
 }

@@ -3,7 +3,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import http from "@mqb/http";
 import { errors } from "@mqb/sdk";
 import sqlite from "@mqb/sqlite";
-import { FakeClock, httpStub, recordingLogger } from "@mqb/testkit";
+import { FakeClock, httpStub } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createDatabase, registry } from "./databases.ts";
 import { insert, OUTBOX, open, receive, relay, remaining, testOutbox } from "./outbox-suite.ts";
@@ -136,13 +136,40 @@ it("leads from the plain queue mode to the outbox", async () => {
     "CREATE TABLE jobs (id integer, payload text, locked_until datetime, kind text)",
   );
   const queue = { outbox_order: null, delete_after_read: true };
-  const log = recordingLogger();
 
   await expect(open(db, queue)).rejects.toMatchObject({ hint: expect.stringContaining("outbox_order") });
   await expect(open(db, { ...queue, where: "true" })).rejects.toThrow(
     "where cannot be combined with delete_after_read",
   );
   await expect(open(db, { table: "jobs" })).rejects.toThrow("has no primary key");
-  await open(db, { ...queue, table: "jobs" }, log);
-  expect(JSON.stringify(log.entries)).toContain("deletes the values of kind");
+});
+
+it.each([
+  ["postgres", "timestamptz"],
+  ["mariadb", "datetime(6)"],
+  ["sqlite", "text"],
+] as const)("a queue on %s delivers its other columns as metadata", async (server, time) => {
+  const db = await createDatabase(
+    server,
+    `CREATE TABLE t (id integer PRIMARY KEY, payload text, locked_until ${time})`,
+    "INSERT INTO t VALUES (1, 'a', NULL)",
+  );
+  const sqlx = { url: db.url, table: "t", delete_after_read: true, polling_interval_ms: 5 };
+  const consumer = await createBridge({ registry }).openConsumer({ sqlx });
+  onTestFinished(() => consumer.close());
+  const next = async () => {
+    const { batch, commit } = await consumer.receive(10, new AbortController().signal);
+    const messages = Array.from(batch, (message) => [message.text(), Object.fromEntries(message.metadata)]);
+    await commit();
+    return messages;
+  };
+  expect(await next()).toEqual([["a", {}]]);
+
+  for (const column of ["tenant text", "n int"]) await db.query(`ALTER TABLE t ADD ${column}`);
+  const delayed = [3, 4].map((id) => `(${id}, 'later', '2999-01-01', 'x', 0)`).join();
+  await db.query(`INSERT INTO t VALUES (2, 'b', NULL, 'acme', NULL), ${delayed}, (5, 'c', NULL, 'é', 7)`);
+  expect(await next()).toEqual([
+    ["b", { tenant: "acme" }],
+    ["c", { tenant: "é", n: "7" }],
+  ]);
 });

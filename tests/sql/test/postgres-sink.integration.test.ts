@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { createBridge } from "@mqb/core";
 import { recordingLogger, TempDir } from "@mqb/testkit";
 import { expect, it } from "vitest";
@@ -74,7 +75,7 @@ it.each(["tsquery", "regclass", "jsonpath"])(
   },
 );
 
-it("applies change events without the privilege to create the journal, with a warning", async () => {
+it("applies change events without the privilege to create its own tables, with a warning", async () => {
   const db = await createDatabase(
     "postgres",
     TABLE,
@@ -83,13 +84,13 @@ it("applies change events without the privilege to create the journal, with a wa
   );
   const sink = await openSink({ url: `${db.url}?options=-c%20role%3Dpg_monitor` });
   expect(await sink.send(change("insert", { id: 1, v: "a" }))).toEqual(["ok"]);
-  expect(sink.warnings()).toEqual([expect.stringContaining("mqb_applied_changes")]);
+  expect(sink.warnings()).toEqual([expect.stringContaining("cannot use the table mqb_tables")]);
 });
 
 it("keeps using the journal after access to the target table was revoked and restored", async () => {
   const db = await createDatabase("postgres", TABLE);
   expect(await (await openSink(db)).send(change("insert", { id: 1, v: "a" }))).toEqual(["ok"]);
-  await db.query("GRANT ALL ON t, mqb_applied_changes TO pg_monitor");
+  await db.query("GRANT ALL ON t, mqb_applied_changes, mqb_tables TO pg_monitor");
   const sink = await openSink({ url: `${db.url}?options=-c%20role%3Dpg_monitor` });
   const insert = change("insert", { id: 2, v: "b" });
 
@@ -177,6 +178,23 @@ it("converts the elements of a timestamp array to UTC and reports rounding", asy
   expect(sink.details()).toMatchObject({ rounded_values: 1 });
 });
 
+it.each([
+  { insert_query: "INSERT INTO t (id, v) VALUES (${payload:id}, ${payload:v}::timestamp)" },
+  { insert_query: "MERGE INTO t USING (SELECT) s ON false WHEN NOT MATCHED THEN INSERT VALUES (1, ${payload:v})" },
+  { lookup_query: "INSERT INTO t VALUES (${payload:id}, ${payload:v}) RETURNING id" },
+])("converts an offset to UTC for a timestamp parameter: %j", async (options) => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (id int, v timestamp)");
+  await (await openSink(db, options)).send('{"id":1,"v":"2026-01-02T10:00:00+02:00"}');
+  expect(await db.query(ALL)).toEqual(["1|2026-01-02 08:00:00"]);
+});
+
+it("keeps the local time of a token that is cast through text", async () => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (id int, v timestamp)");
+  const sink = await openSink(db, { insert_query: "INSERT INTO t (id, v) VALUES (1, ${payload:v}::text::timestamp)" });
+  await sink.send('{"v":"2026-01-02T10:00:00+02:00"}');
+  expect(await db.query(ALL)).toEqual(["1|2026-01-02 10:00:00"]);
+});
+
 it("reads the JSON text of an array, as a CSV export contains it", async () => {
   const db = await createDatabase("postgres", "CREATE TABLE t (id int PRIMARY KEY, v int[])");
   await (await openSink(db)).send(...["[1, null]", "{2}", "[0:0]={3}"].map((v, id) => JSON.stringify({ id, v })));
@@ -198,14 +216,20 @@ it("rejects more than one byte for the internal char type", async () => {
   expect(await db.query(ALL)).toEqual(["0|a", "1|"]);
 });
 
-it.each(["route", "consumer"])("warns once about late commits that it cannot detect in a %s", async (mode) => {
+it.each(["route", "consumer"])("refuses to follow a cached sequence in a %s without a position", async (mode) => {
   const { url } = await createDatabase("postgres", "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY (CACHE 10))");
-  const input = { sqlx: { url, table: "t", cursor_column: "id" } };
   const log = recordingLogger();
   const bridge = createBridge({ registry, log });
-  if (mode === "route") await bridge.route("r", { input, output: { null: {} }, startup_timeout_ms: 60_000 }).start();
-  else await (await bridge.openConsumer(input)).close();
+  const open = async (options: object) => {
+    const input = { sqlx: { url, table: "t", cursor_column: "id", ...options } };
+    if (mode === "consumer") return await (await bridge.openConsumer(input)).close();
+
+    const route = bridge.route(randomUUID(), { input, output: { null: {} }, startup_timeout_ms: 60_000 });
+    await route.start();
+  };
+
+  await expect(open({})).rejects.toThrow("would skip new rows");
+  await open({ cursor_safety: "none" });
   await bridge.stop();
   expect(log.at("warn")).toContainEqual(expect.stringContaining("no cursor_id"));
-  expect(log.at("warn").filter((message) => message.includes("set cursor_safety"))).toHaveLength(1);
 });

@@ -23,6 +23,7 @@ it.each([
     input: cdcInput(source, dir),
     output: { sqlx: { url: target.url, table: "t", columns: "auto", key: "id" } },
   };
+  Object.assign(Object.values(route.input)[0], { omit_generated_columns: true });
   await drain(route);
   await source.query("INSERT INTO t VALUES (2)");
   await drain(route);

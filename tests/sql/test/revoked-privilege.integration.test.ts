@@ -31,5 +31,5 @@ it.each(["postgres", "mariadb"] as const)("a queue keeps its rows while INSERT i
   expect(await source.query("SELECT count(*) FROM q")).toEqual(["100"]);
   await target.query(`GRANT INSERT ON t TO ${user}`);
   await expect.poll(() => target.query("SELECT count(*) FROM t")).toEqual(["100"]);
-  expect(route.status().accounting.dropped).toBe(0);
+  expect(route.status().accounting).toMatchObject({ dropped: 0, deadLettered: 0 });
 });

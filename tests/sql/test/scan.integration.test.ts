@@ -42,7 +42,7 @@ describe.each(["postgres", "mariadb"] as const)("a query on %s", (server) => {
     await route.start();
     await expect.poll(() => JSON.stringify(log.entries)).toContain("partition");
     await target.query("CREATE TABLE high PARTITION OF t DEFAULT");
-    expect(await route.done).toMatchObject({ outcome: "completed", accounting: { dropped: 0 } });
+    expect(await route.done).toMatchObject({ outcome: "completed", accounting: { dropped: 0, deadLettered: 0 } });
     expect(await target.query("SELECT count(*), count(DISTINCT id) FROM t")).toEqual([`${ROWS}|${ROWS}`]);
   });
 

@@ -1,7 +1,7 @@
 import { TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createDatabase, type Database, serverUrl } from "./databases.ts";
-import { cursorOn, LATER, NOON, run } from "./incremental-suite.ts";
+import { cursorOn, follow, LATER, NOON, run } from "./incremental-suite.ts";
 
 const TABLE = "CREATE TABLE t (id int PRIMARY KEY, v text)";
 const pooled = ({ name }: Database): string => serverUrl("pgbouncer_transaction", name);
@@ -107,11 +107,14 @@ describe.each([
     expect(await target.query("SELECT v FROM t WHERE id > 1")).toEqual(["late"]);
   });
 
-  it("warns if the target does not upsert, unless cursor_safety is set", async () => {
-    const source = await createDatabase(server, table, `INSERT INTO t VALUES (1, ${NOON}, 'a')`);
+  it("delivers such a row to a file, unless cursor_safety is set", async () => {
+    const source = await createDatabase(server, table, `INSERT INTO t VALUES (1, ${LATER}, 'first')`);
     const drain = await cursorOn(source.url, { cursor_column: "at" });
-    expect((await drain()).log.at("warn")).toEqual([expect.stringContaining("before its transaction")]);
-    expect((await drain({ cursor_safety: "snapshot" })).log.at("warn")).toEqual([]);
+    expect((await drain()).log.at("warn")).toEqual([]);
+    await source.query(`INSERT INTO t VALUES (2, ${NOON}, 'late')`);
+    expect((await drain()).rows).toEqual(["late"]);
+    await source.query(`INSERT INTO t VALUES (3, ${NOON}, 'skipped')`);
+    expect((await drain({ cursor_safety: "snapshot" })).rows).not.toContain("skipped");
   });
 });
 
@@ -150,34 +153,31 @@ describe.each([
     expect(await target.query("SELECT v FROM t ORDER BY id")).toEqual(["not written again", "late"]);
   });
 
-  it("causes a warning if a composite cursor cannot overlap", async () => {
+  it.each(["at,n", "secs,n"])("is delivered after a lag by the cursor %s, which cannot overlap", async (column) => {
     const source = await createDatabase(
       server,
-      `CREATE TABLE t (id int PRIMARY KEY, at ${timeType} NOT NULL, secs bigint NOT NULL, n int)`,
-      `INSERT INTO t VALUES (1, ${NOON}, 1700000000, 1)`,
+      `CREATE TABLE t (id int PRIMARY KEY, at ${timeType} NOT NULL, secs bigint NOT NULL, n int, v text)`,
+      `INSERT INTO t VALUES (1, ${LATER}, 1700000001, 1, 'first')`,
     );
-    for (const column of ["at,n", "secs,n"]) {
-      const drain = await cursorOn(source.url, { cursor_column: column });
-      expect((await drain()).log.at("warn")).toEqual([expect.stringContaining("before its transaction")]);
-    }
+    const cursor = await follow(source.url, { cursor_column: column });
+    await expect.poll(cursor.isWaiting).toBe(true);
+    await source.query(`INSERT INTO t VALUES (2, ${NOON}, 1700000000, 1, 'late')`);
+    cursor.skip(30_000);
+    await expect.poll(cursor.rows).toEqual(["late", "first"]);
   });
 });
 
-it.each(["postgres", "mariadb", "sqlite"] as const)(
-  "warns of a cursor on Unix times of %s, but not on ids",
-  async (server) => {
-    const source = await createDatabase(
-      server,
-      "CREATE TABLE t (id bigint PRIMARY KEY, secs bigint NOT NULL, millis bigint NOT NULL, revision bigint NOT NULL)",
-      "INSERT INTO t VALUES (1700000000, 1700000000, 1700000000000, 7)",
-    );
-    const warnings = async (column: string) => {
-      const drain = await cursorOn(source.url, { cursor_column: column });
-      return (await drain()).log.at("warn");
-    };
+it.each(["postgres", "mariadb", "sqlite"] as const)("overlaps Unix times of %s, but not ids", async (server) => {
+  const source = await createDatabase(
+    server,
+    "CREATE TABLE t (id bigint PRIMARY KEY, secs bigint NOT NULL, millis bigint NOT NULL, revision bigint NOT NULL, v text)",
+    "INSERT INTO t VALUES (1700000001, 1700000001, 1700000000001, 7, 'first')",
+  );
+  const columns = ["secs", "millis", "id", "revision"];
+  const drains = await Promise.all(columns.map((column) => cursorOn(source.url, { cursor_column: column })));
+  for (const drain of drains) await drain();
 
-    for (const column of ["secs", "millis"])
-      expect(await warnings(column)).toEqual([expect.stringContaining("before its transaction")]);
-    for (const column of ["id", "revision"]) expect(await warnings(column)).toEqual([]);
-  },
-);
+  await source.query("INSERT INTO t VALUES (1700000000, 1700000000, 1700000000000, 6, 'late')");
+  const rows = await Promise.all(drains.map(async (drain) => (await drain()).rows));
+  expect(rows).toEqual([["late"], ["late"], [], []]);
+});

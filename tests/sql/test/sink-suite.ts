@@ -160,9 +160,31 @@ function testValues(server: Server): void {
   });
 
   it("rejects a record whose own value for extra_column would displace other fields", async () => {
-    const sink = await openSink(await createDatabase(server, TABLE), { columns: "auto", extra_column: "v" });
-    expect(await sink.send('{"id":1,"v":"own","other":1}')).toEqual([rejected("extra_column")]);
+    const db = await createDatabase(server, TABLE);
+    const sink = await openSink(db, { columns: "auto", extra_column: "v" });
+    const results = await sink.send(
+      ...["own", { a: 2 }, { a: 1, b: 2 }].map((v, id) => JSON.stringify({ id, v, a: 1 })),
+    );
+    expect(results).toEqual([rejected("extra_column"), rejected("another value"), "ok"]);
+    expect(await db.query(ALL)).toEqual(['2|{"a":1,"b":2}']);
   });
+
+  it.each([{ columns: "detect" }, { columns: "auto", value_format: "mq_bridge" }])(
+    "requires hex for a binary column: %j",
+    async (options) => {
+      const db = await createDatabase(server, `CREATE TABLE t (id int, v ${isPostgres(server) ? "bytea" : "blob"})`);
+      const [hex, text] = [
+        ["123456", "00FF", "\\x0a", ""],
+        ["12345", "text", "/wA="],
+      ];
+      const sink = await openSink(db, options);
+      const results = await sink.send(...[...hex, ...text].map((v, id) => JSON.stringify({ id, v })));
+
+      expect(results).toEqual([...hex.map(() => "ok"), ...text.map(() => rejected("it is not hex"))]);
+      const digits = isPostgres(server) ? "encode(v, 'hex')" : "lower(hex(v))";
+      expect(await db.query(`SELECT id, ${digits} FROM t ORDER BY id`)).toEqual(["0|123456", "1|00ff", "2|0a", "3|"]);
+    },
+  );
 }
 
 function testTypedColumns(server: Server): void {
@@ -232,6 +254,41 @@ function testTypedColumns(server: Server): void {
   it.each(["int", "decimal(10,2)"])("does not round a value of insert_query to %s", async (type) => {
     const sink = await openSink(await withColumn(type), INSERT);
     expect(await sink.send('{"id":1,"v":1.0}', '{"id":2,"v":1.234}')).toEqual(["ok", rejected()]);
+  });
+
+  const withExpression = { insert_query: "INSERT INTO t (id, v) VALUES (coalesce(${payload:id}, 0), ${payload:v})" };
+
+  describe.each([{ columns: "auto" }, INSERT, withExpression])("with value_format: mq_bridge and %j", (options) => {
+    const lenient = { ...options, value_format: "mq_bridge" };
+
+    it("rejects a fraction for an integer", async () => {
+      const db = await withColumn("int");
+      const sink = await openSink(db, lenient);
+      const results = await sink.send(
+        ...["2.0", "1e2", "1.5", '"1.5"', "15e-1"].map((v, id) => `{"id":${id},"v":${v}}`),
+      );
+
+      expect(results).toEqual(["ok", "ok", rejected("fraction"), rejected(), rejected("fraction")]);
+      expect(await db.query(ALL)).toEqual(["0|2", "1|100"]);
+    });
+
+    it("converts an offset to UTC, and rejects a zone that the server would ignore", async () => {
+      const db = await withColumn(timestamp);
+      const valid = ["2026-01-02T10:00:00+02:00", "2026-01-02 08:00:00"];
+      const zoned = ["2026-01-02 10:00:00 Europe/Kyiv", "Fri, 02 Jan 2026 10:00:00 +0200", "20260102T100000+0200"];
+      const sink = await openSink(db, lenient);
+      const results = await sink.send(...[...valid, ...zoned].map((v, id) => JSON.stringify({ id, v })));
+
+      expect(results).toEqual([...valid.map(() => "ok"), ...zoned.map(() => rejected("time zone"))]);
+      expect(await db.query("SELECT count(*) FROM t WHERE v = '2026-01-02 08:00:00'")).toEqual(["2"]);
+    });
+  });
+
+  it("converts the offset of a metadata token", async () => {
+    const db = await withColumn(timestamp);
+    const sink = await openSink(db, { insert_query: "INSERT INTO t (id, v) VALUES (${payload:id}, ${metadata:at})" });
+    await sink.send(new Message('{"id":1}', new Map([["at", "2026-01-02T10:00:00+02:00"]])));
+    expect(await db.query("SELECT id FROM t WHERE v = '2026-01-02 08:00:00'")).toEqual(["1"]);
   });
 
   it("reports numbers that a single-precision column rounds", async () => {
@@ -452,6 +509,7 @@ function testReplay(server: Server): void {
     expect(await sink.send(...events)).toEqual(events.map(() => "ok"));
     expect(await sink.send('{"id":3,"v":1}')).toEqual([rejected()]);
     expect(await db.query(ALL)).toEqual(["1|2", "2|1"]);
-    expect(sink.details()).toMatchObject({ replaced_rows: 1 });
+    expect(await sink.send(change("insert", { id: 3, v: 1 }))).toEqual([rejected("may have both rows")]);
+    expect(await db.query(ALL)).toEqual(["1|2", "2|1"]);
   });
 }

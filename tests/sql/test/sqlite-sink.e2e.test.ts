@@ -62,17 +62,22 @@ it.each([
   },
 );
 
-it("a lookup keeps invalid UTF-8, or counts its replacement if it writes", async () => {
+it.each([
+  "SELECT id, v FROM t WHERE id = ${payload:id}",
+  "UPDATE t SET id = id WHERE id = ${payload:id} RETURNING id, v",
+])("a lookup keeps invalid UTF-8: %s", async (lookup_query) => {
   const db = await createDatabase("sqlite", TABLE, "INSERT INTO t VALUES (1, CAST(x'4dfc6c' AS text))");
-  const publisher = await createBridge({ registry }).openPublisher({
-    sqlx: { url: db.url, table: "t", lookup_query: "SELECT id, v FROM t WHERE id = ${payload:id}" },
-  });
+  const publisher = await createBridge({ registry }).openPublisher({ sqlx: { url: db.url, table: "t", lookup_query } });
   onTestFinished(() => publisher.close());
   const [outcome] = (await publisher.send(batchOf([new Message('{"id":1}')]), new AbortController().signal)) ?? [];
   expect(outcome && "message" in outcome && Buffer.from(outcome.message.payload).toString("latin1")).toBe(
     '{"id":1,"v":"Mül"}',
   );
-  const writing = await openSink(db, { lookup_query: "UPDATE t SET id = 2 WHERE id = ${payload:id} RETURNING v" });
-  expect(await writing.send('{"id":1}')).toEqual(["ok"]);
-  expect(writing.details()).toMatchObject({ invalid_utf8: 1 });
+});
+
+it("a lookup that writes rejects an expression with invalid UTF-8, and undoes its write", async () => {
+  const db = await createDatabase("sqlite", TABLE, "INSERT INTO t VALUES (1, CAST(x'4dfc6c' AS text))");
+  const sink = await openSink(db, { lookup_query: "UPDATE t SET id = 2 WHERE id = ${payload:id} RETURNING v || '!'" });
+  expect(await sink.send('{"id":1}')).toEqual([expect.stringMatching(/^permanent.*U\+FFFD/)]);
+  expect(await db.query("SELECT id FROM t")).toEqual(["1"]);
 });

@@ -92,7 +92,8 @@ export function preparePages(session: Session, source: PageSource, table: Table)
       const [row] = await session.rows(select, [], signal);
       return row && positionOf(cursor.map(({ neutral }, index) => normalize(String(row[index]), neutral)));
     },
-    prepareFences: async () => NO_FENCES,
+    // A database file has one writer at a time, so its rows appear in the order of their ids.
+    ...(session.definition.defaultPort !== undefined && { prepareFences: async () => NO_FENCES }),
   };
 }
 

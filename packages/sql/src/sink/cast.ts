@@ -95,6 +95,25 @@ export function castByKind(column: ColumnInfo): Converter | undefined {
   };
 }
 
+/**
+ * For a field without a type: sources write bytes as hex, so a string for a binary column must be hex. If other text were
+ * stored as its characters, "12345" would become five bytes, and "123456" three.
+ */
+export function hexCast(field: string, column: ColumnInfo): Converter | undefined {
+  if (storageOf(column) !== "binary" || column.base === "vector") return undefined;
+
+  return (kind, bytes, start, end) => {
+    if (kind !== FieldKind.string) return undefined;
+
+    const text = readString(bytes, start, end);
+    const digits = text.replace(/^\\x/, "").toLowerCase();
+    if (digits.length % 2 === 0 && !/[^0-9a-f]/.test(digits)) return digits === text ? undefined : stringField(digits);
+
+    const hint = `write the bytes of ${field} as two hex digits each, as in "00ff", or change the column to text`;
+    throw errors.INEXACT({ column: column.name, reason: "it is not hex, and the column is binary" }, { hint });
+  };
+}
+
 export function storageOf({ neutral, base, type, portableType = "" }: ColumnInfo): Storage {
   if (BIT_TYPE.test(portableType)) return neutral?.kind === "string" ? "bitString" : "bitField";
   if (!neutral) return "any";

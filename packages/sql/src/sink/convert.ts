@@ -9,7 +9,7 @@ import {
 } from "@mqb/sdk/tables";
 import type { Coercion, ColumnInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { BOOLEANS, type Converter, castByKind, castFor, type SourceType, storageOf } from "./cast.ts";
+import { BOOLEANS, type Converter, castByKind, castFor, hexCast, type SourceType, storageOf } from "./cast.ts";
 import { isInteger } from "./row-text.ts";
 import { type Field, stringField, textOf, trailingSpaces } from "./values.ts";
 
@@ -57,7 +57,7 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
   const takesStrings = (type: ColumnType | undefined): boolean =>
     !type || type.kind === "string" || type.kind === "binary";
   const isEmptyNull = untyped && !takesStrings(target);
-  const cast = described ? castFor(described, column) : types.isStrict && castByKind(column);
+  const cast = described ? castFor(described, column) : undescribedCast(field, column, types);
   const readsBoolean = untyped && (target?.kind === "boolean" || (target?.kind === "integer" && target.bits === 8));
   const checkString =
     types.isStrict && (!described || (described.type.kind === "string" && !cast)) ? stringCheck(column) : undefined;
@@ -78,6 +78,14 @@ export function converterFor(field: string, column: ColumnInfo, types: FieldType
     }
     return cast ? cast(kind, bytes, start, end) : undefined;
   };
+}
+
+function undescribedCast(field: string, column: ColumnInfo, { isStrict }: FieldTypes): Converter | undefined {
+  const ofString = hexCast(field, column);
+  const ofOther = isStrict ? castByKind(column) : undefined;
+  if (!ofString || !ofOther) return ofString ?? ofOther;
+
+  return (kind, bytes, start, end) => (kind === FieldKind.string ? ofString : ofOther)(kind, bytes, start, end);
 }
 
 /** A field also fills a column whose name differs from it in case. */

@@ -1,5 +1,12 @@
 import type { ReplayHazard } from "@mqb/core/plugin";
-import { type CheckContext, type MessagePart, type OutputCapabilities, templateParts } from "@mqb/sdk";
+import {
+  type CheckContext,
+  type InputCapabilities,
+  type MessagePart,
+  type OutputCapabilities,
+  templateParts,
+} from "@mqb/sdk";
+import type { ReplayEffect } from "@mqb/sdk/commands";
 import { tokenPart } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../config.ts";
 import type { SqlDatabase } from "../contract.ts";
@@ -7,6 +14,10 @@ import { invalidConfig } from "../errors.ts";
 import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
+import { changeModeOf, writesColumns } from "./mode.ts";
+
+/** Matches statements that may change existing rows. A false positive costs concurrency, and a replay needs `--force`. */
+export const OVERWRITES = /\b(?:update|delete|merge|replace(?!\s*\())\b/i;
 
 const NO_KEY: ReplayHazard = {
   reason: "has no key, so a crash can repeat rows",
@@ -56,6 +67,19 @@ export function replayCapabilities(
   if (tables.requiredDelivery !== "effectively_once") return { idempotent: false, hazard: UNVERIFIED };
   const key = partsOf([...columns.values()].flat());
   return { idempotent: { key: [], values: key, verifies: "insert_query fills a unique key of the table" } };
+}
+
+/** See `EndpointCommands.replayEffect`. A statement of the user cannot be turned into an insert. */
+export function replayEffect(config: SqlxConfig, routeInput: InputCapabilities): ReplayEffect | undefined {
+  if (config.insert_query != null) {
+    if (!OVERWRITES.test(config.insert_query)) return undefined;
+    const handling = conflictHandling(parseStatement(config.insert_query, "insert_query"));
+    return "reason" in handling || handling.overwrites.length > 0 ? "overwrites" : undefined;
+  }
+
+  const mayUpsert = config.key != null || config.on_conflict === "update" || routeInput.rereadsRows;
+  const replaces = (mayUpsert && writesColumns(config)) || changeModeOf(config, { routeInput }) === "apply";
+  return replaces ? "inserts" : undefined;
 }
 
 /**

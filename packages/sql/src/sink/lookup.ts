@@ -7,7 +7,6 @@ import type { Warnings } from "./warnings.ts";
 const FOUND: Metadata = new Map([["sqlx.found", "true"]]);
 const NOT_FOUND: Metadata = new Map([["sqlx.found", "false"]]);
 const EMPTY = new Uint8Array(0);
-const REPLACED = "a result contains U+FFFD, which may replace invalid UTF-8; return hex(column) to keep the bytes";
 
 /**
  * Replies to each message with the first row of a query.
@@ -25,8 +24,6 @@ export function lookupWriter(
     await attempt.write(encoded.positions, encoded.rows, async (rows, positions) => {
       const results = await lookup.execute(rows, attempt.signal);
       for (const [i, position] of positions.entries()) {
-        if (lookup.replacesInvalidUtf8 && results[i]?.includes("\ufffd"))
-          warnings.report("invalid_utf8", REPLACED, batch, position);
         const reply = new Message(results[i] ?? EMPTY, results[i] ? FOUND : NOT_FOUND, batch.id(position));
         attempt.results.set(position, replied(reply));
       }

@@ -10,6 +10,8 @@ export interface ManagedTable {
   readonly isNew: boolean;
   /** mqb created the table, and may alter it. */
   readonly isOwned: boolean;
+  /** The rows are those of one source table. */
+  readonly isExclusive: boolean;
   /** The columns follow the source's description, and are not inferred from messages. */
   readonly isDescribed: boolean;
   /** The columns that identify a row, if `isDescribed`. */

@@ -7,6 +7,7 @@ import {
   MqbError,
   type OpenContext,
 } from "@mqb/sdk";
+import { onlyInserts, replayErrors } from "@mqb/sdk/commands";
 import { changeToApply, isOneTimeCopy } from "@mqb/sdk/tables";
 import { explainUnappended, storeErrors } from "@mqb/sdk/unstable";
 import { keyNames } from "../config.ts";
@@ -14,7 +15,7 @@ import type { ColumnInfo, PreparedInsert, Rejections, TableInfo } from "../contr
 import { changeMetadata } from "../copy-pipe.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { checkQueueFormat } from "../queue-format.ts";
-import { insertedColumns, plainColumns, planInsert } from "../statement/insert.ts";
+import { plainColumns, planInsert, tokenColumns } from "../statement/insert.ts";
 import { writingVerb } from "../statement/lookup.ts";
 import { parseStatement } from "../statement/parse.ts";
 import { parseTableName } from "../table-name.ts";
@@ -100,6 +101,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
         const hint = codeOf(cause) === commonErrors.INVALID_CONFIG.code ? (cause as MqbError).hint : undefined;
         return errors.ENVIRONMENT({ target, reason: describeError(cause) }, hint ? { cause, hint } : { cause });
       }
+      if (onlyInserts(context) && isDuplicate(sink, cause)) return replayErrors.MAY_OVERWRITE({ target }, { cause });
       return isDuplicateWithoutKey(sink, cause) ? suggestKey(cause as MqbError) : cause;
     },
     explain: logsChanges(config, context)
@@ -123,14 +125,15 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
   });
 }
 
-function isDuplicateWithoutKey(
-  { config, context, dialect, mode, schemaState, managed }: Sink,
-  error: unknown,
-): boolean {
+function isDuplicateWithoutKey(sink: Sink, error: unknown): boolean {
+  const { config, context, mode, schemaState, managed } = sink;
   // A managed table's rows are distinct in the source, so an update would lose one.
   if (managed || config.key != null || mode === "apply" || schemaState.writes !== "columns") return false;
   // The remedy for a change event is `apply_changes`.
-  if (logsChanges(config, context)) return false;
+  return !logsChanges(config, context) && isDuplicate(sink, error);
+}
+
+function isDuplicate({ dialect }: Sink, error: unknown): boolean {
   return (
     codeOf(error) === commonErrors.REJECTED.code && dialect.rejections?.duplicate.test(describeError(error)) === true
   );
@@ -235,11 +238,11 @@ async function loadTemplate(sink: Sink, query: string, signal: AbortSignal): Pro
   const plain = config.bulk_copy ? plainColumns(statement) : undefined;
   const copy = plain && { table: parseTableName(plain.table, "insert_query"), columns: plain.columns };
   const insert = await database.prepareInsert(copy ? { ...plan, copy } : plan, signal);
-  const inserted = insertedColumns(statement);
+  const inserted = tokenColumns(statement);
   const info = inserted && (await database.describe(parseTableName(inserted.table, "insert_query"), signal));
   checkEngine(sink, info);
   const map = new ColumnMap(info?.columns ?? [], undefined);
-  const columns = inserted?.columns.map((name) => map.find(name));
+  const columns = inserted?.columns.map((name) => (name === undefined ? undefined : map.find(name)));
   const key =
     context.tables.requiredDelivery === "effectively_once" ? await keyTokens(statement, database, signal) : [];
   const isLenient = config.value_format === "mq_bridge";
@@ -281,8 +284,9 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const copy =
     config.bulk_copy ??
     (sink.dialect.hasCopy === true && key.length === 0 && !skipsDuplicates && sink.schemaState.isCreated === true);
+  const upsertKey = onlyInserts(context) && !skipsDuplicates ? [] : key;
   const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
-    database.prepareInsert({ kind: "columns", table: sql, columns: used, key, skipsDuplicates, copy });
+    database.prepareInsert({ kind: "columns", table: sql, columns: used, key: upsertKey, skipsDuplicates, copy });
   const conversions = conversionsOf(config, sink.dialect);
   const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
   // Inserts keep their order if a failure stops the route, or if the first of two duplicates must win. Upserts can be
@@ -311,7 +315,9 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     table,
     sourceTables,
     addsColumns: config.auto_create_table === true,
-    clearedColumns: () => sink.schema.clearedColumns(info),
+    fieldsVary: sink.schema.fieldsVary,
+    pool: sink.pool,
+    tables: context.tables,
     hasHandler: context.hasHandler,
     isForwarded: context.routeInput?.forwardsChanges,
     usesJournal:

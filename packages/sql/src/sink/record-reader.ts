@@ -242,6 +242,7 @@ export class RecordReader {
       },
       decodesHex: true,
       isLenient: types?.isLenient === true,
+      isCell: types?.untyped === true,
       report: (loss, message) => warnings.report(loss, message, batch, index),
       rounded: ({ name, coercion }, isUnexpected) => {
         if (types?.isLenient) return warnings.rounded(name, batch, index);
@@ -254,7 +255,7 @@ export class RecordReader {
     };
   }
 
-  /** Merges the unmapped fields with the record's own object for the extra column, whose keys take precedence. */
+  /** Merges the unmapped fields with the record's own object for the extra column. Throws if they disagree on a key. */
   private collectExtra({ columns, members, unmapped }: Mapping, batch: MessageBatch, position: number): void {
     const { bytes } = this;
     const { starts, ends, shape } = this.members;
@@ -272,9 +273,12 @@ export class RecordReader {
     }
     for (const member of unmapped) {
       const name = shape.names[member]!;
-      if (!fields.has(name)) fields.set(name, bytes.toString("utf8", starts[member], ends[member]));
-      else
-        this.setup.warnings.warn("a field is omitted because the record's own value for extra_column has the same key");
+      const value = bytes.toString("utf8", starts[member], ends[member]);
+      if ((fields.get(name) ?? value) !== value) {
+        const message = `the field ${JSON.stringify(name.slice(0, MAX_NAME_LENGTH))} cannot be collected in extra_column ${columns[index]!.name}: the payload's own object for it has another value under that key`;
+        throw rejected(message, { hint: "rename or remove that field with an edit step" });
+      }
+      fields.set(name, value);
     }
     const json = `{${[...fields].map(([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
     const collected = Buffer.from(json);

@@ -3,16 +3,17 @@ import type { MessageBatch } from "@mqb/core/plugin";
 import { type BatchFields, compileBatchFields, dottedPath, FieldKind, framingError } from "@mqb/json";
 import { isJsonNull } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, ColumnInfo, Encoder, Kind, PreparedInsert, ValueWriter } from "../contract.ts";
+import type { Bound, Coercion, ColumnInfo, Encoder, Kind, PreparedInsert, ValueWriter } from "../contract.ts";
 import { errors, rejected } from "../errors.ts";
 import type { Statement } from "../statement/parse.ts";
 import { type Encoded, EncodedRow, encodeEach, positionsOf, type RowBuilder, rowsFor } from "./rows.ts";
 import { type Conversion, type Conversions, convertValue } from "./unstorable.ts";
-import { adaptValue, type Field, JSON_NULL, wellFormed } from "./values.ts";
+import { adaptValue, type Field, JSON_NULL, stringField, textOf, type ValueContext, wellFormed } from "./values.ts";
 import type { Warnings } from "./warnings.ts";
 
 interface Binding {
   readonly encoders: readonly Encoder[];
+  readonly coercions?: readonly (Coercion | undefined)[];
   text(value: number, text: string): Bound;
 }
 
@@ -64,12 +65,12 @@ export class TokenValues {
     this.isLenient = isLenient;
     this.conversions = columns.map((column) => column && conversions?.(column));
     this.keyTokens = keyTokens;
-    // A string token for a JSON column is JSON text on every database.
-    this.coerced = columns.map((column) =>
-      column?.coercion?.type === "json"
-        ? { ...column, coercion: { ...column.coercion, strings: "parse" } }
-        : column?.coercion && column,
-    );
+    this.coerced = statement.tokens.map((name, i) => {
+      const column = columns[i] ?? { name, type: "", generated: false, coercion: binding.coercions?.[i] };
+      // A string token for a JSON column is JSON text on every database.
+      if (column.coercion?.type === "json") return { ...column, coercion: { ...column.coercion, strings: "parse" } };
+      return column.coercion && column;
+    });
     this.statement = statement;
     this.warnings = warnings;
     this.binding = binding;
@@ -119,7 +120,24 @@ export class TokenValues {
     const conversion = this.conversions[token];
     const storable = conversion ? convertValue(conversion, text, true) : text;
     if (storable !== text) this.warnings?.report("converted_values", conversion!.warning, batch, index);
-    return typeof storable === "string" ? this.binding.text(token, storable) : null;
+    if (typeof storable !== "string") return null;
+
+    const column = this.coerced[token];
+    if (!column || column.coercion?.type === "json") return this.binding.text(token, storable);
+
+    const { kind, bytes } = stringField(storable);
+    const adapted = adaptValue(column, kind, bytes, 0, bytes.length, this.contextOf(batch, index));
+    return this.binding.text(token, adapted ? textOf(adapted.kind, adapted.bytes, 0, adapted.bytes.length) : storable);
+  }
+
+  private contextOf(batch: MessageBatch, index: number): ValueContext {
+    return {
+      jsonStrings: () => undefined,
+      decodesHex: false,
+      isLenient: this.isLenient,
+      report: (loss, message) => this.warnings?.report(loss, message, batch, index),
+      rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
+    };
   }
 
   /** Returns false if the payload lacks the field. */
@@ -147,14 +165,7 @@ export class TokenValues {
     const adapted =
       kind === FieldKind.null
         ? this.adaptNull(batch, index, token)
-        : column &&
-          adaptValue(column, kind, bytes, start, end, {
-            jsonStrings: () => undefined,
-            decodesHex: false,
-            isLenient: this.isLenient,
-            report: (loss, message) => this.warnings?.report(loss, message, batch, index),
-            rounded: ({ name }) => this.warnings?.rounded(name, batch, index),
-          });
+        : column && adaptValue(column, kind, bytes, start, end, this.contextOf(batch, index));
     if (adapted) writer.field(token, adapted.kind, adapted.bytes, 0, adapted.bytes.length);
     else if (kind === FieldKind.null) writer.bound(token, null);
     else writer.field(token, kind, bytes, start, end);

@@ -21,8 +21,10 @@ export interface ValueContext {
   jsonStrings(): "parse" | "keep" | undefined;
   /** Whether a string of hexadecimal digit pairs is decoded for a binary column. */
   readonly decodesHex: boolean;
-  /** `value_format: mq_bridge`: the database may round a number or time, ignore an offset, and parse a string as JSON. */
+  /** `value_format: mq_bridge`: the database may round a decimal or a time, and parse a string as JSON. */
   readonly isLenient: boolean;
+  /** The string is a cell of a CSV file, which can hold a JSON value only as its text. */
+  readonly isCell?: boolean;
   report(loss: Loss, message: string): void;
   /** @param isUnexpected More than a fraction is lost, or the column is not a floating-point column. */
   rounded(column: ColumnInfo, isUnexpected?: boolean): void;
@@ -38,6 +40,9 @@ const TEMPORAL_HINT = "write the value in ISO 8601, or change the column's type"
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const JSON_TEXT = /^(?:[[{].*|".*"|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/s;
 const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
+/** A time of day, perhaps a year, and then an offset or a zone name that does not mean UTC. */
+const OTHER_ZONE =
+  /(?:\d:\d\d(?:\.\d+)?|\dT\d{4,6}(?:\.\d+)?)(?: ?[AP]M)?(?: \d{4})?\s*(?:(?:UTC|GMT)?[+-][\d:]*[1-9]|(?!(?:[AP]M|Z|UTC?|GMT|Etc\/UTC|BC|AD)\b)[a-z])/i;
 
 /** Rejects a string that UTF-8 cannot represent. Node would replace the surrogate with U+FFFD. */
 export function wellFormed(text: string): string {
@@ -126,15 +131,12 @@ function checkScale(column: ColumnInfo, scale: number, text: string, context: Va
   return undefined;
 }
 
-/** Rounds to the nearest integer, and a tie to the even one. The servers round a double in the same way. */
-function roundToInteger(column: ColumnInfo, text: string, context: ValueContext): Field | undefined {
-  const value = Number(text);
-  const nearest = Math.round(value);
-  if (digitsOf(text).scale <= 0 || !Number.isSafeInteger(nearest)) return undefined;
+function checkInteger(column: string, text: string): undefined {
+  checkNumber(column, text);
+  if (digitsOf(text).scale <= 0) return undefined;
 
-  context.rounded(column);
-  const isOddTie = nearest - value === 0.5 && nearest % 2 !== 0;
-  return { kind: FieldKind.number, bytes: Buffer.from(String(isOddTie ? nearest - 1 : nearest)) };
+  const hint = `change the column to a decimal, or round the field with the step '|edit?compute.${column}=round(number(${column}))'`;
+  throw errors.INEXACT({ column, reason: "it has a fraction, and the column's type is an integer" }, { hint });
 }
 
 /**
@@ -174,13 +176,12 @@ function adaptText(column: ColumnInfo, kind: Kind, text: string, context: ValueC
   const { coercion, name } = column;
   switch (coercion?.type) {
     case "integer":
-      checkNumber(name, text);
-      return context.isLenient && kind === FieldKind.number ? roundToInteger(column, text, context) : undefined;
+      return checkInteger(name, text);
     case "decimal":
       if (coercion.moneyPoint) return adaptMoney(column, coercion.moneyPoint, coercion.scale, kind, text, context);
+      // MySQL's integers are decimals without a scale.
+      if (column.neutral?.kind === "integer" || column.neutral?.kind === "boolean") return checkInteger(name, text);
       checkNumber(name, text);
-      // MySQL's encoder takes no fraction for an integer.
-      if (context.isLenient && column.neutral?.kind === "integer") return roundToInteger(column, text, context);
       return checkScale(column, coercion.scale, text, context);
     case "float32":
     case "float64":
@@ -247,14 +248,23 @@ function adaptTime(
   text: string,
   context: ValueContext,
 ): Field | undefined {
-  const { dropsDate, dropsZone, ignoresOffset } = coercion;
-  const needsUtc = dropsZone && !(ignoresOffset && context.isLenient);
+  const { dropsDate, dropsZone } = coercion;
   if (dropsDate && /^[+-]?\d{4,}-\d\d-\d\d/.test(text)) losesPrecision(column, "it has a date", context);
-  if (dropsDate && needsUtc && /:\d\d(?:\.\d+)? ?[+-][\d:]*[1-9]/.test(text))
-    throw errors.INEXACT({ column: column.name, reason: "it has a time zone" });
+  if (dropsDate && dropsZone && OTHER_ZONE.test(text))
+    throw errors.INEXACT(
+      { column: column.name, reason: "it has a time zone" },
+      { hint: "use a column with a time zone, or a text column" },
+    );
   checkTemporal(column.name, text, !dropsDate);
   if (isRounded(coercion, text)) context.rounded(column);
-  return needsUtc ? toUtc(text) : undefined;
+  if (!dropsZone) return undefined;
+
+  const utc = toUtc(text);
+  if (utc || !OTHER_ZONE.test(text)) return utc;
+
+  // PostgreSQL would ignore the zone, and store the local time.
+  const reason = "it has a time zone, and is not a valid time in the form 2026-01-02T10:00:00+02:00";
+  throw errors.INEXACT({ column: column.name, reason }, { hint: TEMPORAL_HINT });
 }
 
 /** MySQL reads 127 as 00:01:27 or as January 27, 2000, and 03:04:05 as April 5, 2003. */
@@ -400,7 +410,7 @@ function adaptJsonString(
 ): Field | undefined {
   let mode = context.jsonStrings();
   // A string that is not JSON text is left to the driver, so that PostgreSQL does not reject its row.
-  if (context.isLenient) mode ??= native === "parse" || isJsonText(text) ? "parse" : "keep";
+  if (context.isLenient || context.isCell) mode ??= native === "parse" || isJsonText(text) ? "parse" : "keep";
 
   if (mode === undefined && (native === "keep" ? JSON_TEXT.test(text) : !/^\s*[[{]/.test(text))) {
     const effect =

@@ -8,7 +8,6 @@ export type Loss =
   | "omitted_fields"
   | "missing_values"
   | "rounded_values"
-  | "replaced_rows"
   | "rejected_writes"
   | "coerced_values"
   | "converted_values"

@@ -12,25 +12,32 @@ import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
 import { checkpointErrors, MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../config.ts";
-import type { Fences, PreparedPages, SqlDatabase } from "../contract.ts";
+import type { PreparedPages, SqlDatabase } from "../contract.ts";
 import { driverFor, toDescription } from "../database.ts";
-import { errors, invalidConfig } from "../errors.ts";
+import { errors } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
 import { CursorOffsets, hasReliableOffsets } from "./cursor-offsets.ts";
-import { warnAboutCursor } from "./cursor-warnings.ts";
-import { Horizon, lagFences } from "./horizon.ts";
+import { Horizon } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";
 import { hasNulls, includingNulls } from "./null-rows.ts";
-import { type Overlap, overlapOf, overlappingCursor } from "./overlap.ts";
+import { overlappingCursor } from "./overlap.ts";
 import { CursorValues, PageReader } from "./page-reader.ts";
+import { prepareSafety, type Safety } from "./safety.ts";
 import { andWhere, checkWhere } from "./selection.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
+/** The rows of a cursor, and their upper bound. */
+interface Reading {
+  readonly horizon: Horizon;
+  readonly rows: Pick<CursorReader, "read">;
+}
+
 const WARNINGS = sessionKey<Warnings>("value warnings");
 const TAIL = sessionKey<string | undefined>("position before the last rows");
+const WARNED = sessionKey("cursor_id warning");
 const DEFAULT_WAIT_MS = 10_000;
 
 /** Reads a table in the order of `cursor_column` without modifying it. */
@@ -58,47 +65,66 @@ async function openCursor(
     throw checkpointErrors.INVALID({ id, reason });
   }
   const untyped = (typed: string): string => typed.slice(pages.kind.length + 1);
-  const fences = await prepareFences(context, pages);
-  await warnAboutCursor(context, table, pages, fences?.limitation);
-  const waitMs = config.cursor_wait_ms ?? DEFAULT_WAIT_MS;
-  const start = position && untyped(position);
-  const horizon = new Horizon({ pages, fences, start, draining: drain !== undefined, waitMs, clock, log, target });
+  if (!drain && config.cursor_id == null && config.last == null && !context.session.has(WARNED))
+    log.warn(
+      `cursor_column ${column} of ${target} has no cursor_id: the position is not stored, and a restart repeats all rows`,
+    );
+  context.session.set(WARNED, true);
+
   const warnings = context.session.ensure(WARNINGS, () => new Warnings(log, target));
-  const info = partition && (await client.describe(table));
+  const info = await client.describe(table);
   const cursor = { cursor: pages.columns ?? [column], hasTies: tieBreakers !== undefined };
-  const hasOffsets = info && (context.acks.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
+  const hasOffsets =
+    partition && info && (context.acks.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
   const offsets = hasOffsets ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
-  if (info && !offsets)
+  if (partition && info && !offsets)
     log.warn(
       `the target cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
     );
-  const isProvisional = (): boolean => horizon.isProvisional;
-  const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
-  let reader = new PageReader({ ...options, horizon: fences || context.drain?.endsAtBacklog ? horizon : undefined });
-  let overlap: Overlap | false | undefined;
-  const openPass: OpenPass = async (from, signal) => {
-    await reader.close();
-    const upTo = await horizon.latest(signal);
-    if (upTo === undefined) return undefined;
-    const range = { start: from && { ...from, position: untyped(from.position) }, upTo };
-    // A sink that stores offsets would skip a late row as a replay.
-    const pass = (reader = new PageReader({ ...options, tieBreakers, range, offsets: overlap ? undefined : offsets }));
-    return (max, reading) => pass.next(max, reading);
+
+  let reader: PageReader | undefined;
+  const startReading = ({ fences, overlap }: Safety): Reading => {
+    const waitMs = config.cursor_wait_ms ?? DEFAULT_WAIT_MS;
+    const start = position && untyped(position);
+    const horizon = new Horizon({ pages, fences, start, draining: drain !== undefined, waitMs, clock, log, target });
+    const isProvisional = (): boolean => horizon.isProvisional;
+    const options = { pages, column, table: table.written, target, addPositions, warnings, offsets, isProvisional };
+    const openPass: OpenPass = async (from, signal) => {
+      await reader?.close();
+      const upTo = await horizon.latest(signal);
+      if (upTo === undefined) return undefined;
+      const range = { start: from && { ...from, position: untyped(from.position) }, upTo };
+      const pass = (reader = new PageReader({ ...options, tieBreakers, range }));
+      return (max, reading) => pass.next(max, reading);
+    };
+    if (overlap) return { horizon, rows: overlappingCursor(overlap, openPass, context) };
+    if (tieBreakers) return { horizon, rows: new TiedCursor(openPass, context) };
+
+    const unique = (reader = new PageReader({
+      ...options,
+      horizon: fences || drain?.endsAtBacklog ? horizon : undefined,
+    }));
+    return {
+      horizon,
+      rows: { read: (after, max, signal) => unique.read(after && untyped(splitPosition(after).value), max, signal) },
+    };
   };
-  const tied = tieBreakers && new TiedCursor(openPass, context);
-  let overlapping: Pick<CursorReader, "read"> | undefined;
+
+  const isPositioned = offsets !== undefined || Boolean(context.positions);
+  const chooseSafety = await prepareSafety(context, { pages, info, isPositioned });
+  // Only strings can be UUIDs. Other cursors choose at the first read, where a slow query cannot time out the startup.
+  let safety = pages.kind === "str" ? await chooseSafety(context.signal) : undefined;
+  let reading: Reading | undefined;
   const { dialect } = driverFor(config.url, context.service);
   const ordered: CursorReader = {
     intervalMs: config.polling_interval_ms ?? undefined,
     maxIntervalMs: config.max_polling_interval_ms ?? undefined,
     async read(from, max, signal) {
-      overlap ??= await overlapOf(context, table, pages, signal);
-      if (overlap === undefined) return undefined;
+      safety ??= await chooseSafety(signal);
+      if (!safety) return undefined;
 
-      const after = from ?? tail;
-      const passes = overlap ? (overlapping ??= overlappingCursor(overlap, openPass, context)) : tied;
-      const value = after && untyped(splitPosition(after).value);
-      const page = await (passes ? passes.read(after, max, signal) : reader.read(value, max, signal));
+      const { horizon, rows } = (reading ??= startReading(safety));
+      const page = await rows.read(from ?? tail, max, signal);
       return page && horizon.isProvisional ? { ...page, isProvisional: true } : page;
     },
     async describe() {
@@ -106,17 +132,17 @@ async function openCursor(
       return info ? [toDescription(info, dialect)] : [];
     },
     offsetAfter: offsets?.offsetAfter,
-    isDrained: () => !horizon.isWaiting,
-    close: () => reader.close(),
+    isDrained: () => !reading?.horizon.isWaiting,
+    close: () => reader?.close(),
     details: () => ({
       driver: dialect.name,
       mode: "cursor_column",
       cursor_column: column,
       ...warnings.counts,
-      ...(horizon.isWaiting && { waits_for_transactions: true }),
+      ...(reading?.horizon.isWaiting && { waits_for_transactions: true }),
     }),
   };
-  return includingNulls(ordered, context, info ?? (await client.describe(table)), cursor.cursor);
+  return includingNulls(ordered, context, info, cursor.cursor);
 }
 
 /** Returns the function with which one probe counts the rows after the position. */
@@ -185,15 +211,4 @@ async function preparePages(
     if (codeOf(error) !== errors.CURSOR_TYPE.code) throw error;
     return { pages, tieBreakers: [] };
   }
-}
-
-async function prepareFences(context: Context, pages: PreparedPages): Promise<Fences | undefined> {
-  const { cursor_safety: safety, cursor_lag_ms: lagMs, cursor_id: id } = context.config;
-  if (safety === "lag") return lagFences(context.clock, lagMs!);
-  // A drain without a stored position has no later read that could miss a row.
-  if (safety === "none" || (safety == null && context.drain && id == null)) return undefined;
-  const fences = await pages.prepareFences?.(context.signal);
-  if (safety === "snapshot" && fences?.limitation !== undefined)
-    throw invalidConfig(`cursor_safety: snapshot is not supported: ${fences.limitation}; use cursor_safety: lag`);
-  return fences;
 }

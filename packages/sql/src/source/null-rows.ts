@@ -10,11 +10,6 @@ import { andWhere } from "./selection.ts";
 
 type Context = ConnectorContext<SqlxConfig, SqlDatabase>;
 
-/** The option `cursor_nulls` or its default. */
-export function nullModeOf({ config, drain }: Context): NonNullable<SqlxConfig["cursor_nulls"]> {
-  return config.cursor_nulls ?? (drain?.endsAtBacklog && config.last == null ? "auto" : "skip");
-}
-
 /** Applies `cursor_nulls` to the rows that have NULL in one of the cursor's columns. */
 export function includingNulls(
   reader: CursorReader,
@@ -23,7 +18,8 @@ export function includingNulls(
   cursor: readonly string[],
 ): CursorReader {
   const { config, target, log } = context;
-  const mode = nullModeOf(context);
+  // Such rows count as the oldest, so they are not among the last ones.
+  const mode = config.cursor_nulls ?? (config.last == null ? "auto" : "skip");
   const columns = info ? nullableColumns(info, cursor) : [];
   if (mode === "skip" || !info || columns.length === 0) return reader;
   return withNullRows(

@@ -1,7 +1,6 @@
 /** The layout of an outbox table, and the conversion of its rows to messages. */
 import { hash } from "node:crypto";
-import { idFromHex, SENDER_PREFIX } from "@mqb/core/plugin";
-import { compileFields, FieldKind, readString } from "@mqb/json";
+import { idFromHex } from "@mqb/core/plugin";
 import { type ConnectorContext, Message } from "@mqb/sdk";
 import { JSON_NULLS } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../config.ts";
@@ -10,11 +9,9 @@ import { errors } from "../errors.ts";
 import { parseTableName } from "../table-name.ts";
 import { valueOptionsOf } from "../value-format.ts";
 import { rejectCascades } from "./cascades.ts";
+import { columnMetadata } from "./column-metadata.ts";
 import { findColumn, isUnique } from "./keyset.ts";
 import { countUpTo } from "./selection.ts";
-
-/** Targets obey metadata with these names, so a row may not set it, just as a sender's header may not. */
-const RESERVED_NAME = /^(?:mqb|mq_bridge)\./i;
 
 export interface OutboxTable {
   readonly rows: SqlOutbox;
@@ -98,19 +95,13 @@ function orderWeakness({ order: [first, ...tieBreakers] }: OutboxLayout): string
 }
 
 function messageConverter({ fields }: OutboxLayout, target: string): OutboxTable["toMessage"] {
-  const finder = compileFields(fields.map(({ name }) => [name]));
-  const keys = fields.map(({ name }) => (RESERVED_NAME.test(name) ? SENDER_PREFIX + name : name));
+  const toMetadata = columnMetadata(
+    fields.map(({ name }) => name),
+    target,
+  );
 
   return ({ key: rowKey, json, payload, generation, jsonNulls }, salt) => {
-    if (fields.length > 0 && !finder.find(json, 0, json.length))
-      throw errors.ROW({ target, reason: `a JSON column of the row with the key ${rowKey} is nested too deeply` });
-
-    const metadata = new Map<string, string>();
-    for (const [index, key] of keys.entries()) {
-      const [kind, start, end] = [finder.kinds[index], finder.starts[index]!, finder.ends[index]!];
-      if (kind === FieldKind.string) metadata.set(key, readString(json, start, end));
-      else if (kind !== FieldKind.null) metadata.set(key, json.toString("utf8", start, end));
-    }
+    const metadata = toMetadata(json, rowKey);
 
     // The key alone is not enough: a table can reuse it, and a deduplicating target would drop the later row.
     const identity = JSON.stringify([salt, generation, hash("sha256", payload ?? ""), ...metadata]);

@@ -1,4 +1,12 @@
-import { type ConnectorContext, Message, type PendingMessages, type Poller, pollSource, sessionKey } from "@mqb/sdk";
+import {
+  type ConnectorContext,
+  Message,
+  type Metadata,
+  type PendingMessages,
+  type Poller,
+  pollSource,
+  sessionKey,
+} from "@mqb/sdk";
 import { groupBy } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
@@ -6,12 +14,12 @@ import { driverFor } from "../database.ts";
 import { checkQueueFormat } from "../queue-format.ts";
 import { parseTableName, type TableName } from "../table-name.ts";
 import { type OutboxEntry, openOutbox } from "./outbox.ts";
+import { otherColumnsOf } from "./queue-columns.ts";
 
 const LEASE_MS = 60_000;
 const RENEW_EVERY_MS = 20_000;
 /** A later `locked_until` is no lease: an application has delayed the row. The column may round to seconds. */
 const MAX_LEASE_MS = LEASE_MS + 1000;
-const QUEUE_COLUMNS = ["id", "payload", "locked_until", "created_at"];
 const MIN_PREVIEW_ROWS = 16;
 /** Claims that a broken connection could not release. The next one does, so that they need not wait for expiry. */
 const UNRELEASED = sessionKey<Set<Claim>>("unreleased claims");
@@ -20,15 +28,18 @@ const UNRELEASED = sessionKey<Set<Claim>>("unreleased claims");
 interface Row {
   readonly id: string;
   readonly payload: Uint8Array;
+  readonly metadata: Metadata | undefined;
   /** Identifies the current lease; it changes with each renewal. */
   token: string;
   nacked?: boolean;
 }
 
+type ToRows = (claim: Claim, signal: AbortSignal) => Promise<Row[]>;
+
 /** Reads a table as a queue. Rows are leased for 60 s, and the lease is renewed until they are settled. */
 export const queueSource = pollSource<SqlxConfig, SqlDatabase, Row>({
   capabilities: () => ({ redelivery: "durable", orderedCommit: false, bounded: true }),
-  toMessage: (row) => new Message(row.payload),
+  toMessage: (row) => new Message(row.payload, row.metadata),
   open: openQueue,
 });
 
@@ -43,11 +54,14 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   const { config, client, session } = context;
   const table = parseTableName(config.table, "table");
   const info = await client.describe(table, context.signal);
-  const columns = info?.columns.map(({ name }) => name) ?? [];
   checkQueueFormat(info, context.target);
 
   let queue = await client.queue(table, config.select_query ?? undefined);
-  if (config.delete_after_read && !config.peek && config.select_query == null) reportLostColumns(context, columns);
+  const otherColumns = otherColumnsOf(context, table);
+  const toRows: ToRows = async ({ ids, payloads, token }, signal) => {
+    const metadata = await otherColumns(ids, signal);
+    return ids.map((id, i) => ({ id, payload: payloads[i]!, metadata: metadata.get(id), token }));
+  };
 
   // A claim skips locked rows, so the last row of the backlog can arrive before earlier ones. The drain therefore ignores
   // newer rows, and ends when no other row is pending.
@@ -58,8 +72,8 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     queue = queue.upTo(lastId);
   }
 
-  if (config.peek) return { ...browserOf(queue, lastId), locate };
-  if (context.readOnly) return { ...previewOf(queue), locate };
+  if (config.peek) return { ...browserOf(queue, toRows, lastId), locate };
+  if (context.readOnly) return { ...previewOf(queue, toRows), locate };
   const deletes = config.delete_after_read ?? false;
   const repeats = queue.repeats && new RepeatFilter(deletes);
   const details = { driver: driverFor(config.url, context.service).dialect.name, mode: "queue" };
@@ -75,9 +89,13 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
     pendingMessages: deletes ? pendingRows(queue, () => heldRows) : undefined,
     async poll(max, signal) {
       const claimRows = async (): Promise<Row[]> => {
-        const { ids, payloads, token } = await queue.claim(max, LEASE_MS, signal, context.keepsOrder);
-        heldRows += ids.length;
-        return ids.map((id, i) => ({ id, payload: payloads[i]!, token }));
+        const claim = await queue.claim(max, LEASE_MS, signal, context.keepsOrder);
+        const rows = await toRows(claim, signal).catch((error: unknown) => {
+          unreleased.add(claim);
+          throw error;
+        });
+        heldRows += rows.length;
+        return rows;
       };
       try {
         return await (repeats ? repeats.filter(claimRows) : claimRows());
@@ -118,18 +136,6 @@ async function openQueue(context: ConnectorContext<SqlxConfig, SqlDatabase>): Pr
   };
 }
 
-/** mq-bridge accepts such a table, and its other columns may be mere bookkeeping, so this is not an error. */
-function reportLostColumns(
-  { log, target }: ConnectorContext<SqlxConfig, SqlDatabase>,
-  columns: readonly string[],
-): void {
-  const lost = columns.filter((name) => !QUEUE_COLUMNS.includes(name.toLowerCase()));
-  if (lost.length === 0) return;
-
-  const remedy = "set outbox_order=id to deliver them as metadata";
-  log.warn(`the queue ${target} delivers only payload, and deletes the values of ${lost.join(", ")}; ${remedy}`);
-}
-
 function locate({ id }: Row): string {
   return `the queue row with id ${id}`;
 }
@@ -159,27 +165,27 @@ async function lastIdOf(database: SqlDatabase, table: TableName): Promise<bigint
 }
 
 /** Implements `peek`: delivers each row once, including those that a consumer has leased. */
-function browserOf(queue: SqlQueue, lastId: bigint | undefined): Poller<Row> {
+function browserOf(queue: SqlQueue, toRows: ToRows, lastId: bigint | undefined): Poller<Row> {
   let after: bigint | undefined;
   return {
     backlogEnd: ({ id }) => lastId !== undefined && BigInt(id) >= lastId,
-    async poll(max) {
+    async poll(max, signal) {
       const { ids, payloads } = await queue.browse!(after, max);
       if (ids.length > 0) after = BigInt(ids.at(-1)!);
-      return ids.map((id, i) => ({ id, payload: payloads[i]!, token: "" }));
+      return await toRows({ ids, payloads, token: "" }, signal);
     },
   };
 }
 
 /** Delivers each free row once, without leasing it. Nothing is removed, so each query must reach further than the last. */
-function previewOf(queue: SqlQueue): Poller<Row> {
+function previewOf(queue: SqlQueue, toRows: ToRows): Poller<Row> {
   const seen = new Set<string>();
   let buffered: Row[] = [];
   return {
     async poll(max, signal) {
       if (buffered.length === 0) {
         const { ids, payloads } = await queue.peek(2 * seen.size + Math.max(max, MIN_PREVIEW_ROWS), signal);
-        buffered = ids.map((id, i) => ({ id, payload: payloads[i]!, token: "" })).filter(({ id }) => !seen.has(id));
+        buffered = (await toRows({ ids, payloads, token: "" }, signal)).filter(({ id }) => !seen.has(id));
         for (const id of ids) seen.add(id);
       }
       return buffered.splice(0, max);

@@ -95,6 +95,7 @@ export function sqlStateStore(setup: SqlStoreSetup): StoreDefinition {
       }
     },
     commands: {
+      namesTableAfterRoute: (url) => splitTable(url, setup.isFile).table === undefined,
       async probe(url, context): Promise<readonly ProbeResult[]> {
         const { url: plain, table } = splitTable(url, setup.isFile);
         try {

@@ -6,6 +6,8 @@ type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 
 const TOKEN = "\u0001";
 const IGNORES_CONFLICTS = /^\s*insert\s+(?:or\s+)?ignore\b(?![\s\S]*\bon\s+duplicate\b)|\bdo\s+nothing\b/i;
+const INSERT_HEAD =
+  /^\s*(?:insert(?:\s+ignore|\s+or\s+\w+)?|replace)\s+into\s+(\w+(?:\.\w+)?)(?:\s+as\s+\w+)?\s*\(([^()]*)\)\s*values\s*$/i;
 
 /** Plans a multi-row insert that repeats the VALUES tuple, or else one execution per row. */
 export function planInsert(statement: Statement): TemplatePlan {
@@ -44,6 +46,44 @@ export function insertedColumns(statement: Statement): ReturnType<typeof plainCo
   const outline = statement.outline.slice(0, valuesTuple(statement.outline)?.end);
   const sources = statement.sources.slice(0, outline.split(TOKEN).length - 1);
   return /\.\w+\./.test(outline) ? undefined : plainColumns({ ...statement, outline, sources });
+}
+
+/**
+ * Returns the table of an INSERT, and for each token of its VALUES tuple the column that it fills directly. Unlike in
+ * `insertedColumns`, other values may be expressions, such as `now()`.
+ */
+export function tokenColumns({
+  outline,
+}: Statement): { readonly table: string; readonly columns: (string | undefined)[] } | undefined {
+  const tuple = valuesTuple(outline);
+  const [, table, list] = INSERT_HEAD.exec(outline.slice(0, tuple?.start ?? 0)) ?? [];
+  if (!tuple || table === undefined || list === undefined || list.includes(TOKEN)) return undefined;
+
+  const names = list.split(",").map((name) => name.trim());
+  const columns = splitList(outline.slice(tuple.start + 1, tuple.end - 1)).flatMap((value, i) => {
+    const name = names[i] ?? "";
+    // The outline has no quoted names.
+    if (value.trim() === TOKEN && /^[A-Za-z_]\w*$/.test(name)) return folded(name);
+    return new Array<undefined>(value.split(TOKEN).length - 1).fill(undefined);
+  });
+  return { table, columns };
+}
+
+/** Splits at the commas outside parentheses and brackets. */
+function splitList(list: string): string[] {
+  const items: string[] = [];
+  let start = 0;
+  let depth = 0;
+  for (let at = 0; at < list.length; at++) {
+    const char = list.charAt(at);
+    if ("([".includes(char)) depth++;
+    else if (")]".includes(char)) depth--;
+    else if (char === "," && depth === 0) {
+      items.push(list.slice(start, at));
+      start = at + 1;
+    }
+  }
+  return [...items, list.slice(start)];
 }
 
 /** Returns the outline after the VALUES tuple, such as `ON CONFLICT …` or `RETURNING …`. */

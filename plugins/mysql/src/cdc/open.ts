@@ -1,5 +1,5 @@
 import { ACKED, cdcErrors, consumeOf, rejectSwitchedOver } from "@mqb/cdc";
-import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
+import type { Consumer, OpenContext } from "@mqb/sdk";
 import { sourceTableName, type TablePatterns } from "@mqb/sql/unstable";
 import { parsePosition } from "./binlog-position.ts";
 import { unloggedCascades } from "./cascades.ts";
@@ -9,8 +9,6 @@ import { connectCdc, Resources } from "./resources.ts";
 import { checkServer, committedEnd, endOfLog } from "./server.ts";
 import { beginSnapshot, openSnapshot } from "./snapshot.ts";
 import { describeTables, findSelectedTables, type SelectedTable, tablePatterns } from "./tables.ts";
-
-const CHECKED_CASCADES = sessionKey("checked cascades");
 
 export async function openCdc(config: CdcConfig, context: OpenContext): Promise<Consumer> {
   const resources = new Resources(config, context, await connectCdc(config, context));
@@ -58,7 +56,7 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   const { tables, unmatched } = await resources.withSession((session) => findSelectedTables(session, patterns));
   if (config.tables != null && unmatched[0] !== undefined) throw cdcErrors.NO_TABLE({ table: unmatched[0], target });
   const stream = server && (() => resources.openStream(server, patterns));
-  if (server) await warnOfCascades(resources, tables);
+  if (server) await checkCascades(resources, tables);
   if (consume === "capture_new") return stream!();
   const { isDone, from } = await resources.snapshotProgress();
   if (stream && isDone) {
@@ -86,18 +84,19 @@ async function open(resources: Resources, patterns: TablePatterns): Promise<Cons
   return resources.readTables({ reader, tables, keyless, from, openStream: stream });
 }
 
-async function warnOfCascades(resources: Resources, tables: readonly SelectedTable[]): Promise<void> {
-  const { session, log } = resources.context;
-  if (session.has(CHECKED_CASCADES)) return;
+/** Only a mirror can follow a foreign key action that the log lacks, by copying the child table again. */
+async function checkCascades(resources: Resources, tables: readonly SelectedTable[]): Promise<void> {
   const found = await resources.withSession((session) => unloggedCascades(session, tables));
-  session.set(CHECKED_CASCADES, true);
   const affected = new Set(found?.cascades.map(({ child }) => sourceTableName(child)));
   const children = tables
     .map(sourceTableName)
     .filter((name) => affected.has(name))
     .sort();
   if (children.length === 0) return;
-  log.warn(
-    `${resources.target} does not log changes made by foreign key actions (CASCADE, SET NULL), so they are not captured for ${children.join(", ")}; update or delete child rows explicitly, or use MySQL 9.6 or newer`,
-  );
+
+  const subject = `all changes of ${children.join(", ")}`;
+  const reason = "the server does not log the rows that a foreign key's CASCADE or SET NULL changes";
+  const keepsCopy = resources.consume === "capture_all" || resources.context.routeOutput?.appliesChanges;
+  if (keepsCopy) resources.reportOmission({ subject, reason, hint: "set consume: mirror on the source" });
+  else resources.warnOnce(`${reason}, so such changes of ${children.join(", ")} have no events`);
 }

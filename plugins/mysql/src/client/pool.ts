@@ -25,6 +25,8 @@ export type Isolation = "READ COMMITTED" | "READ UNCOMMITTED";
 const CONNECT_MS = 10_000;
 /** The server's timeout also applies outside a transaction, so the pool closes an idle connection before it does. */
 const LEASE_IDLE_MS = (IDLE_LEASE_SECONDS - 2) * 1000;
+/** Restores the usual timeout of an idle connection before the one of `Session.setAutocommit` expires. */
+const RESTORE_AUTOCOMMIT_MS = (IDLE_TRANSACTION_SECONDS * 1000) / 3;
 
 type Limits = Pick<
   ConnectSettings,
@@ -34,7 +36,7 @@ type Limits = Pick<
 /** A pool, or a reserved connection whose operations join its open transaction. */
 export type Connections = Pick<
   MysqlPool,
-  "target" | "use" | "transaction" | "inTransaction" | "define" | "single" | "lockWait" | "close"
+  "target" | "use" | "transaction" | "inTransaction" | "overwrite" | "define" | "single" | "lockWait" | "close"
 >;
 
 /**
@@ -92,19 +94,17 @@ export class MysqlPool {
   }
 
   /** Runs `work` on one connection, which is discarded if it breaks. */
-  async use<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const session = await this.acquire(signal);
-    const stopWaiting = afterGrace(signal, () => session.destroy());
-    try {
-      return await work(session);
-    } catch (error) {
-      const classified = classify(error, this.target);
-      if (classified.kind === "connection") session.lost ??= classified;
-      throw classified;
-    } finally {
-      stopWaiting();
-      this.release(session);
-    }
+  use<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.lend(work, true, signal);
+  }
+
+  /**
+   * Runs statements that replace rows, and commits only after their replies. With autocommit, a statement that is delayed
+   * in the network could outlive this process, and overwrite what its successor has written. Now it is rolled back, and a
+   * delayed COMMIT holds row locks for which the successor waits.
+   */
+  overwrite<T>(work: (session: Session) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.lend((session) => this.commitAfter(session, work), false, signal);
   }
 
   /**
@@ -125,20 +125,7 @@ export class MysqlPool {
   /** Like `transaction`, for a session of `use`, and with the session's isolation level. */
   async inTransaction<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
     await session.query("START TRANSACTION");
-    try {
-      const result = await work(session);
-      await session.query("COMMIT");
-      return result;
-    } catch (error) {
-      const classified = classify(error, this.target);
-      // After a `connection` error, `use` closes the connection, which also rolls back.
-      if (classified.kind !== "connection") {
-        await session.query("ROLLBACK").catch((lost: Error) => {
-          session.lost ??= lost;
-        });
-      }
-      throw classified;
-    }
+    return await this.commitAfter(session, work);
   }
 
   /** Like `use`, for a statement that commits implicitly, such as DDL. */
@@ -166,6 +153,39 @@ export class MysqlPool {
 
   close(): Promise<void> {
     return (this.closing ??= this.end());
+  }
+
+  private async lend<T>(work: (session: Session) => Promise<T>, autocommit: boolean, signal?: AbortSignal): Promise<T> {
+    const session = await this.acquire(signal);
+    const stopWaiting = afterGrace(signal, () => session.destroy());
+    try {
+      if (session.hasAutocommit !== autocommit) await session.setAutocommit(autocommit);
+      return await work(session);
+    } catch (error) {
+      const classified = classify(error, this.target);
+      if (classified.kind === "connection") session.lost ??= classified;
+      throw classified;
+    } finally {
+      stopWaiting();
+      this.release(session);
+    }
+  }
+
+  private async commitAfter<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
+    try {
+      const result = await work(session);
+      await session.query("COMMIT");
+      return result;
+    } catch (error) {
+      const classified = classify(error, this.target);
+      // After a `connection` error, `use` closes the connection, which also rolls back.
+      if (classified.kind !== "connection") {
+        await session.query("ROLLBACK").catch((lost: Error) => {
+          session.lost ??= lost;
+        });
+      }
+      throw classified;
+    }
   }
 
   private async acquire(signal: AbortSignal | undefined): Promise<Session> {
@@ -243,12 +263,19 @@ export class MysqlPool {
   }
 
   private addIdle(session: Session): void {
-    const timer = setTimeout(() => {
-      if (this.size <= this.limits.minConnections) return this.addIdle(session);
-      this.idle.delete(session);
-      this.freeSlot();
-      void session.end();
-    }, this.limits.idleTimeoutMs);
+    const { idleTimeoutMs } = this.limits;
+    const restoresAutocommit = !session.hasAutocommit && idleTimeoutMs > RESTORE_AUTOCOMMIT_MS;
+    const timer = setTimeout(
+      () => {
+        const isKept = restoresAutocommit || this.size <= this.limits.minConnections;
+        if (isKept && !session.hasAutocommit) session.setAutocommit(true).catch(() => {});
+        if (isKept) return this.addIdle(session);
+        this.idle.delete(session);
+        this.freeSlot();
+        void session.end();
+      },
+      restoresAutocommit ? RESTORE_AUTOCOMMIT_MS : idleTimeoutMs,
+    );
     timer.unref();
     this.idle.delete(session);
     this.idle.set(session, timer);

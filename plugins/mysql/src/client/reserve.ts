@@ -63,6 +63,7 @@ export function reserve(pool: MysqlPool, databaseOn: (connections: Connections) 
     use: (work, signal) => reservation.run(joining(work), () => pool.use(configured(work), signal), signal),
     transaction: (work, signal, isolation) =>
       reservation.run(joining(work), () => pool.transaction(configured(work), signal, isolation), signal),
+    overwrite: (work, signal) => connections.transaction(work, signal),
     inTransaction: (session, work) => (session === joined ? work(session) : pool.inTransaction(session, work)),
     define: (work) => reservation.runOutside("a statement that commits implicitly", () => pool.use(configured(work))),
     single: () => pool.single(),

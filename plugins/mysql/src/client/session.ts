@@ -1,7 +1,13 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { onAbort } from "@mqb/sdk";
-import type { ConnectionWatch, LockWatch, RowQuery, SessionMonitor } from "@mqb/sql/unstable";
+import {
+  type ConnectionWatch,
+  IDLE_TRANSACTION_SECONDS,
+  type LockWatch,
+  type RowQuery,
+  type SessionMonitor,
+} from "@mqb/sql/unstable";
 import type { Connection, ConnectionOptions } from "mysql2";
 import { type Dump, type PacketSink, startDump } from "./dump.ts";
 import { encodeRows, type RowSink } from "./raw-rows.ts";
@@ -64,6 +70,8 @@ export class Session {
   /** The maximum statement size in bytes. */
   maxPacket = 0;
   isMariaDb = false;
+  /** See `setAutocommit`. */
+  hasAutocommit = true;
   /** Set when the connection is lost. */
   lost: Error | undefined;
   private readonly connection: Connection;
@@ -71,6 +79,7 @@ export class Session {
   /** The number of commands that await a response. */
   private pending = 0;
   private isPaused = false;
+  private waitTimeoutSecs = 0;
 
   private constructor(connection: Connection) {
     this.connection = connection;
@@ -85,7 +94,10 @@ export class Session {
     const timer = setTimeout(() => session.destroy(), options.connectTimeout);
     try {
       await session.query(idleSeconds === undefined ? SESSION : `${SESSION}, @@SESSION.wait_timeout = ${idleSeconds}`);
-      const [maxPacket, version] = (await session.firstRow("SELECT @@max_allowed_packet, VERSION()"))!;
+      const [maxPacket, version, waitTimeout] = (await session.firstRow(
+        "SELECT @@max_allowed_packet, VERSION(), @@wait_timeout",
+      ))!;
+      session.waitTimeoutSecs = Number(waitTimeout);
       session.maxPacket = Number(maxPacket);
       session.isMariaDb = /mariadb/i.test(String(version));
       if (isReader) await session.disableTimeouts();
@@ -139,6 +151,22 @@ export class Session {
       ? "max_statement_time = 0, idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, idle_write_transaction_timeout = 0"
       : "max_execution_time = 0";
     await this.query(`SET SESSION net_write_timeout = ${ONE_YEAR_SECS}, ${timeouts}`);
+  }
+
+  /**
+   * Without autocommit, a statement starts a transaction, which saves the round trip of START TRANSACTION. The server then
+   * closes the connection after `IDLE_TRANSACTION_SECONDS` of silence, so that a lost COMMIT does not keep its rows locked.
+   */
+  async setAutocommit(isOn: boolean): Promise<void> {
+    const timeout = isOn ? this.waitTimeoutSecs : Math.min(this.waitTimeoutSecs, IDLE_TRANSACTION_SECONDS);
+    this.hasAutocommit = isOn;
+    try {
+      await this.query(`SET SESSION autocommit = ${Number(isOn)}, wait_timeout = ${timeout}`);
+    } catch (error) {
+      // The mode is unknown now, so the connection must not be used again.
+      this.lost ??= error as Error;
+      throw error;
+    }
   }
 
   /** Marks the session as idle in its pool, or as in use. */

@@ -17,6 +17,8 @@ import { checkSize, interpolate, type Repeated, statementsOf } from "./statement
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
+/** What a statement does to a row that exists. An insert that arrives late can only repeat a row, so it commits by itself. */
+type Effect = "inserts" | "skips" | "overwrites";
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => textLiteral(text),
@@ -31,13 +33,14 @@ export async function prepareTemplate(
   await validateStatement(pool, withPlaceholders(plan.whole), plan.values, "insert_query", signal);
   const encoders = new Array<typeof tokenEncoder>(plan.values).fill(tokenEncoder);
   const { whole, repeated } = plan;
+  const effect = effectOf(plan.skipsDuplicates, plan.payloadsInto === undefined);
   if (repeated)
     return multiRowInsert(
       pool,
       repeated,
       encoders,
       encoders.map(() => "token"),
-      plan.skipsDuplicates,
+      effect,
     );
   return {
     ...binding,
@@ -45,7 +48,9 @@ export async function prepareTemplate(
     async execute(rows, signal) {
       const statements = (session: Session) =>
         rows.map((row) => checkSize(interpolate(whole, row), session, pool.target));
-      const written = await run(pool, statements, rows.length > 1, signal);
+      const written = await (rows.length > 1
+        ? pool.transaction((session) => runAll(session, statements(session)), signal)
+        : run(pool, statements, effect, signal));
       return plan.skipsDuplicates ? rows.length - written : undefined;
     },
   };
@@ -60,7 +65,18 @@ export function prepareColumns(pool: Connections, plan: ColumnsPlan, keys: Table
     const assignments = key.length > 0 ? updates([], key, keys.length > 1) : updates([], [columns[0]!.name], false);
     statement = { ...statement, tail: ` ON DUPLICATE KEY UPDATE ${assignments}` };
   }
-  return multiRowInsert(pool, statement, columns.map(columnEncoder), columns.map(kindOf), skipsDuplicates);
+  return multiRowInsert(
+    pool,
+    statement,
+    columns.map(columnEncoder),
+    columns.map(kindOf),
+    effectOf(skipsDuplicates, key.length > 0),
+  );
+}
+
+function effectOf(skipsDuplicates: boolean | undefined, mayOverwrite: boolean): Effect {
+  if (skipsDuplicates) return "skips";
+  return mayOverwrite ? "overwrites" : "inserts";
 }
 
 export function columnStatement(
@@ -107,9 +123,9 @@ function multiRowInsert(
   repeated: Repeated,
   encoders: LiteralStatement["encoders"],
   kinds: LiteralStatement["kinds"],
-  skipsDuplicates = false,
+  effect: Effect,
 ): PreparedInsert {
-  const execute = executeMany(pool, repeated, skipsDuplicates);
+  const execute = executeMany(pool, repeated, effect);
   const around = fragmentsAround(repeated.row, encoders.length);
   return {
     ...binding,
@@ -123,11 +139,16 @@ function multiRowInsert(
   };
 }
 
-function executeMany(pool: Connections, repeated: Repeated, skipsDuplicates: boolean): LiteralStatement["run"] {
+function executeMany(pool: Connections, repeated: Repeated, effect: Effect): LiteralStatement["run"] {
   return async (tuples, signal) => {
     try {
-      const written = await run(pool, (session) => statementsOf(repeated, tuples, session, pool.target), false, signal);
-      return skipsDuplicates ? tuples.length - written : undefined;
+      const written = await run(
+        pool,
+        (session) => statementsOf(repeated, tuples, session, pool.target),
+        effect,
+        signal,
+      );
+      return effect === "skips" ? tuples.length - written : undefined;
     } catch (error) {
       const cause = (error as { readonly cause?: { readonly errno?: unknown } }).cause;
       if (tuples.length === 1 && isDuplicate(cause))
@@ -143,10 +164,10 @@ function executeMany(pool: Connections, repeated: Repeated, skipsDuplicates: boo
 function run(
   pool: Connections,
   statementsFor: (session: Session) => readonly string[],
-  needsTransaction: boolean,
+  effect: Effect,
   signal: AbortSignal,
 ): Promise<number> {
-  if (needsTransaction) return pool.transaction((session) => runAll(session, statementsFor(session)), signal);
+  if (effect === "overwrites") return pool.overwrite((session) => runAll(session, statementsFor(session)), signal);
   return pool.use(async (session) => {
     const statements = statementsFor(session);
     if (statements.length === 1) return await runAll(session, statements);

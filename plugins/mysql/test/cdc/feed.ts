@@ -47,7 +47,7 @@ function fakeCatalog(types: Readonly<Record<string, string>>): Session {
 export class Feed {
   readonly log: ChangeLog = new ChangeLog(0n);
   readonly decoder: Decoder;
-  readonly warned: string[] = [];
+  readonly divergences: string[] = [];
   readonly unsupported: string[] = [];
   private readonly columns = new Columns({ rfc3339: false });
   private readonly session: Session;
@@ -68,7 +68,7 @@ export class Feed {
       charsetOf: () => undefined,
       waitFor: () => {},
       unsupported: (reason: string) => void this.unsupported.push(reason),
-      warn: (message: string) => void this.warned.push(message),
+      diverged: (reason: string) => void this.divergences.push(reason),
     };
     this.decoder = new Decoder(this.log, host, {
       isMariaDb: options.isMariaDb ?? true,

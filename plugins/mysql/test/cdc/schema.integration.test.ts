@@ -103,7 +103,7 @@ it("delivers a truncate event for every spelling, and ignores statements that on
   ]);
 });
 
-it("omits rolled-back changes, and warns about prepared XA transactions", async () => {
+it("omits rolled-back changes, and counts an XA transaction that is rolled back after its delivery", async () => {
   await rows("CREATE TABLE t (id INT PRIMARY KEY)");
   await open();
   await rows("START TRANSACTION; INSERT INTO t VALUES (1); ROLLBACK");
@@ -114,7 +114,33 @@ it("omits rolled-back changes, and warns about prepared XA transactions", async 
     "XA START 'x'; INSERT INTO t VALUES (4); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'; INSERT INTO t VALUES (5)",
   );
   expect((await source.take(3)).map((message) => message.text())).toEqual(['{"id":2}', '{"id":4}', '{"id":5}']);
-  expect(source.log.at("warn").join()).toContain("XA transaction");
+  expect(source.dropped).toEqual([]);
+
+  await rows(
+    "XA START 'y'; INSERT INTO t VALUES (6); XA END 'y'; XA PREPARE 'y'; XA ROLLBACK 'y'; INSERT INTO t VALUES (7)",
+  );
+  await source.take(2);
+  expect(source.dropped).toHaveLength(1);
+});
+
+it("counts the rollback of an XA transaction that an earlier connection has read, but not that of another table", async () => {
+  const xid = freshName();
+  const prepare = (table: string) =>
+    rows(`XA START '${xid}'; INSERT INTO ${table} VALUES (1); XA END '${xid}'; XA PREPARE '${xid}'`);
+  await rows("CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE other (id INT PRIMARY KEY)");
+  await open({ tables: "t" });
+
+  await prepare("other");
+  await rows(`XA ROLLBACK '${xid}'; INSERT INTO t VALUES (2)`);
+  await prepare("t");
+  await source.take(2);
+  const { dropped } = source;
+  await source.close();
+
+  await open({ tables: "t" });
+  await rows(`XA ROLLBACK '${xid}'; INSERT INTO t VALUES (3)`);
+  await source.take(1);
+  expect([dropped.length, source.dropped.length]).toEqual([0, 1]);
 });
 
 it("converts character sets to UTF-8, and names an unsupported one", async () => {

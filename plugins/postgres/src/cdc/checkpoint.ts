@@ -6,6 +6,7 @@ import { rawRows } from "../client/query.ts";
 import { target as targetOf } from "../client/url.ts";
 import { type CdcConfig, slotOf } from "./config.ts";
 import { openCheckpoint, sourceOf } from "./open/resources.ts";
+import { forgetUsedSlot } from "./open/used-slot.ts";
 import { findSlot } from "./server/catalog.ts";
 import { classifyCdcError } from "./server/classify.ts";
 import { connect, disconnect } from "./server/connection.ts";
@@ -62,7 +63,8 @@ export function checkpointCdc(config: CdcConfig, context: CheckpointContext): Ch
     async clear() {
       const stored = await checkpoint();
       if (stored) return stored.clear();
-      const reason = `the position is stored in the slot "${slot}", which cannot move back; drop the slot to start over`;
+      if ((await slotLsn()) === undefined) return forgetUsedSlot(config, context);
+      const reason = `the position is stored in the slot "${slot}", which cannot move back; to start over, drop the slot and reset again`;
       throw checkpointErrors.INVALID({ id, reason });
     },
     async close() {

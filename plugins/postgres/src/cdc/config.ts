@@ -54,7 +54,7 @@ export const cdcSchema = z
     create_slot: flag.meta({
       default: true,
       description:
-        "Create the slot if it does not exist. Set it to `false` in production: a slot that was lost in a failover is then an error even without a `checkpoint_store`, instead of a gap in the changes.",
+        "Create the slot if it does not exist. A route never replaces a slot that it has used, which it knows from its folder or its `checkpoint_store`. Set it to `false` if the route has neither, as in a container without a volume.",
     }),
     create_publication: flag.meta({
       default: false,
@@ -77,7 +77,7 @@ export const cdcSchema = z
     }),
     checkpoint_store: text.nullish().meta({
       description:
-        "Where to store the checkpoint, as a path or the URL of a state store. It records the progress of a snapshot and how far the log was read, because a server crash can move the slot back. A mirror needs one. By default, a route uses a file under `.mqb/`, and `mqb copy` with `tables` uses its target if that can store checkpoints. There is no default in mq-bridge syntax.",
+        "Where to store the checkpoint, as a path or the URL of a state store. It records the progress of a snapshot and how far the log was read, because a server crash can move the slot back. A mirror needs one. By default, a route uses a file under `.mqb/`, and `mqb copy` with `tables` uses its target if that can store checkpoints. In mq-bridge syntax, a route without it records only that it has used its slot, under `.mqb/`.",
       examples: ["file:///var/lib/mqb/orders.json"],
       "x-mqb-store": true,
     }),
@@ -94,6 +94,11 @@ export const cdcSchema = z
       default: false,
       description:
         "Add the row as it was before an update or delete, as the metadata `mqb.change.old_row`. The table, and each of its partitions, needs `REPLICA IDENTITY FULL`. Events of other tables lack this metadata, and mqb lists those tables at startup.",
+    }),
+    omit_generated_columns: flag.meta({
+      default: false,
+      description:
+        "Deliver rows without their generated columns. PostgreSQL does not log those values, so by default a stream refuses such a table unless its SQL target computes the column too, and `consume: snapshot` reads them.",
     }),
     split_key_change: flag.meta({
       default: false,
@@ -114,7 +119,7 @@ export const cdcSchema = z
       "publication and slot":
         "publication create_publication publication_tables slot_name create_slot temporary_slot status_interval_ms",
     },
-    "x-mqb-source": { identifiedBy: ["url", "publication"], mustDiffer: ["slot_name"] },
+    "x-mqb-source": { identifiedBy: ["url"], mustDiffer: ["slot_name"], defaults: { slot_name: DEFAULT_SLOT } },
   });
 
 export type CdcConfig = z.output<typeof cdcSchema>;

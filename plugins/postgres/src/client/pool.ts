@@ -6,6 +6,7 @@ import {
   type ConnectSettings,
   endPool,
   IDLE_LEASE_SECONDS,
+  IDLE_TRANSACTION_SECONDS,
   poolTimeout,
   type SessionMonitor,
 } from "@mqb/sql/unstable";
@@ -13,7 +14,7 @@ import type pg from "pg";
 import { classify } from "./classify.ts";
 import { type Candidate, type Candidates, candidatesOf, destroyConnection, tryCandidates } from "./connect.ts";
 import { poolClient } from "./pool-client.ts";
-import { isBehindPooler } from "./query.ts";
+import { isBehindPooler, pipelined } from "./query.ts";
 import { monitorOf, transactionSetup, watchOf } from "./session.ts";
 import type { Settings } from "./settings.ts";
 import { target as targetOf } from "./url.ts";
@@ -29,7 +30,10 @@ export function beginStatement(client: pg.ClientBase, idleSeconds?: number, sett
 }
 
 /** A pool, or a reserved connection whose operations join its open transaction. */
-export type Connections = Pick<PostgresPool, "target" | "use" | "transaction" | "single" | "lockWait" | "close">;
+export type Connections = Pick<
+  PostgresPool,
+  "target" | "use" | "transaction" | "overwrite" | "single" | "lockWait" | "close"
+>;
 
 type MonitorFor = (candidate: Candidate) => SessionMonitor;
 type Driver = Pick<typeof pg, "Client" | "Pool">;
@@ -107,6 +111,15 @@ export class PostgresPool {
     return this.run(work, (client) => beginStatement(client, idleSeconds), signal);
   }
 
+  /**
+   * Runs one statement that replaces rows, and commits only after its reply. With autocommit, a statement that is delayed
+   * in the network could outlive this process, and overwrite what its successor has written. Now it is rolled back, and a
+   * delayed COMMIT holds row locks for which the successor waits. BEGIN is sent with the statement, to save a round trip.
+   */
+  overwrite<T>(statement: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.run(statement, (client) => beginStatement(client, IDLE_TRANSACTION_SECONDS), signal, true);
+  }
+
   /** Like `use`, for `work` that starts and ends a transaction itself. */
   hold<T>(work: (client: pg.PoolClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
     return this.run(work, () => false, signal);
@@ -132,6 +145,7 @@ export class PostgresPool {
     work: (client: pg.PoolClient) => Promise<T>,
     beginFor: (client: pg.PoolClient) => string | false,
     signal?: AbortSignal,
+    isPipelined = false,
   ): Promise<T> {
     if (this.closing) throw commonErrors.CLOSED({ target: this.target });
     const client = await this.acquire(signal);
@@ -144,8 +158,8 @@ export class PostgresPool {
     client.on("error", onError);
     const stopWaiting = afterGrace(signal, () => destroyConnection(client));
     try {
-      if (begin) await client.query(begin);
-      const result = await work(client);
+      if (begin && !isPipelined) await client.query(begin);
+      const result = await (begin && isPipelined ? pipelined(client, begin, () => work(client)) : work(client));
       if (begin) await client.query("COMMIT");
       return result;
     } catch (error) {

@@ -86,6 +86,20 @@ export async function lastRows(client: pg.ClientBase, text: string): Promise<Raw
   return results.at(-1)!.rows;
 }
 
+/**
+ * Sends `first` and the one statement of `second` without waiting in between. pg's pipeline mode rejects COPY, so it is
+ * enabled only for this call.
+ */
+export async function pipelined<T>(client: pg.ClientBase, first: string, second: () => Promise<T>): Promise<T> {
+  Object.assign(client, { pipeline: true });
+  const [prelude, result] = await Promise.allSettled([client.query(first), second()]);
+  Object.assign(client, { pipeline: false });
+
+  if (prelude.status === "rejected") throw prelude.reason;
+  if (result.status === "rejected") throw result.reason;
+  return result.value;
+}
+
 /** Joins the fragments of a statement with the placeholders `$1`, `$2`, …. */
 export function numbered(pieces: readonly (string | number)[]): string {
   return pieces.map((piece) => (typeof piece === "number" ? `$${piece + 1}` : piece)).join("");

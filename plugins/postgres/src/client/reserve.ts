@@ -47,7 +47,7 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
     close: () => pool.close(),
   });
   const joining =
-    (method: "use" | "transaction"): Connections["use"] =>
+    (method: "use" | "transaction" | "overwrite"): Connections["use"] =>
     (work, signal) => {
       const configured: typeof work = (client) => client.query(asReplica(client)).then(() => work(client));
       const whenIdle = () => (isReplica ? pool.transaction(configured, signal) : pool[method](work, signal));
@@ -57,6 +57,7 @@ export function reserve(pool: PostgresPool, databaseOn: (connections: Connection
     target,
     use: joining("use"),
     transaction: joining("transaction"),
+    overwrite: joining("overwrite"),
     single: () => pool.single(),
     lockWait: () => pool.lockWait(),
     close: () => reservation.close(),

@@ -21,6 +21,7 @@ import {
   hexText,
   isElement,
   type PgType,
+  parameterCoercion,
   tokenEncoder,
   withoutQuotes,
 } from "../convert.ts";
@@ -30,7 +31,7 @@ import { unnested } from "./unnest.ts";
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
 /** The pool, or the one connection of a transaction. */
-type Lender = Pick<Connections, "use">;
+type Lender = Pick<Connections, "use" | "overwrite">;
 type Values = Pick<TextStatement, "encoders" | "conversions">;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
@@ -59,19 +60,22 @@ export async function prepareTemplate(
     }
   }, signal);
   const signature = JSON.stringify(types);
+  const coercions = types.map(parameterCoercion);
   const encoders = types.map(tokenEncoder);
   const values = { encoders, conversions: types.map(conversionOf) };
   if (plan.copy && copied) return { ...copyInsert(pool, copyInto(copied.sql, plan.copy.columns), values), signature };
   const multiRow = plan.repeated && repeatedStatement(plan.repeated, types);
+  const write = writerOf(pool, plan.payloadsInto === undefined && !plan.skipsDuplicates);
   if (multiRow !== undefined) {
-    const insert = textInsert(arrayStatement(pool, multiRow, values, [], plan.skipsDuplicates));
-    return { ...(await payloadInsert(pool, insert, plan, types, signal)), signature };
+    const insert = textInsert(arrayStatement(write, multiRow, values, [], plan.skipsDuplicates));
+    return { ...(await payloadInsert(pool, insert, plan, types, signal)), signature, coercions };
   }
   // A prepared statement keeps its parameter types, so new types need a new name.
   const name = statementName(whole + signature);
   return {
     ...binding,
     signature,
+    coercions,
     encoders,
     execute(rows, signal) {
       const run = async (client: Parameters<typeof raw>[0]): Promise<Duplicates> => {
@@ -79,7 +83,7 @@ export async function prepareTemplate(
         for (const row of rows) written += (await raw(client, whole, row, name)).rowCount;
         return plan.skipsDuplicates ? rows.length - written : undefined;
       };
-      return rows.length === 1 ? pool.use(run, signal) : pool.transaction(run, signal);
+      return rows.length === 1 ? write(run, signal) : pool.transaction(run, signal);
     },
   };
 }
@@ -97,7 +101,8 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan): PreparedInsert 
   const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${action}` : "";
   const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const sql = `${into} ${elements.join(", ")} FROM ${from}${tail || (skipsDuplicates ? " ON CONFLICT DO NOTHING" : "")}`;
-  const statement = arrayStatement(pool, sql, values, names, skipsDuplicates);
+  const write = writerOf(pool, key.length > 0 && !skipsDuplicates);
+  const statement = arrayStatement(write, sql, values, names, skipsDuplicates);
   if (skipsDuplicates) return textInsert(statement);
   const insert = explainIdentityConflict(textInsert(statement), columns, key);
   // The server parses arrays of scalars faster than records.
@@ -107,8 +112,13 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan): PreparedInsert 
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
   const name = statementName(whole);
   const runRecords = (json: Buffer, signal: AbortSignal) =>
-    pool.use(async (client) => void (await raw(client, whole, [json], name)), signal);
+    write(async (client) => void (await raw(client, whole, [json], name)), signal);
   return { ...insert, bulk: () => new RecordRows(statement, runRecords) };
+}
+
+/** An insert that arrives late can only repeat a row, so it commits by itself. */
+function writerOf(pool: Lender, mayOverwrite: boolean): Lender["overwrite"] {
+  return (statement, signal) => (mayOverwrite ? pool.overwrite(statement, signal) : pool.use(statement, signal));
 }
 
 /** Replaces the error raised by the guard in `updateOf`. */
@@ -139,7 +149,7 @@ function copyInsert(pool: Lender, sql: string, values: Values): PreparedInsert {
 
 /** @param columns The column of each parameter, for errors. */
 function arrayStatement(
-  pool: Lender,
+  write: Lender["overwrite"],
   sql: string,
   values: Values,
   columns: readonly string[] = [],
@@ -155,7 +165,7 @@ function arrayStatement(
     form: "arrays",
     async run(texts, signal, rows) {
       const arrays = texts.map((elements) => `{${elements.toString("utf8", 0, elements.length - 1)}}`);
-      const { rowCount } = await pool.use((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
+      const { rowCount } = await write((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
       return skipsDuplicates ? rows - rowCount : undefined;
     },
   };

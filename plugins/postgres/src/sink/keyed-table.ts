@@ -33,7 +33,8 @@ export function keyedTable(pool: Connections, info: TableInfo, rowKey: readonly 
             write: async (sql) => (await query(client, sql)).rowCount,
             async upsert(columns, rows) {
               const plan = { kind: "columns", table, columns, key, copy: false } as const;
-              await prepareColumns({ use: (run) => run(client) }, plan).execute(rows, signal);
+              const use: Connections["use"] = (run) => run(client);
+              await prepareColumns({ use, overwrite: use }, plan).execute(rows, signal);
             },
           }),
         signal,

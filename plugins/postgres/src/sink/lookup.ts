@@ -3,7 +3,7 @@ import type pg from "pg";
 import { parameterTypes, validateStatement } from "../catalog.ts";
 import type { Connections } from "../client/pool.ts";
 import { numbered, type RawResult, raw, statementName } from "../client/query.ts";
-import { checked, tokenEncoder } from "../convert.ts";
+import { checked, parameterCoercion, tokenEncoder } from "../convert.ts";
 import { ValueForms } from "../values/forms.ts";
 import { JsonRows } from "../values/json-rows.ts";
 import { arraysOf, unnested } from "./unnest.ts";
@@ -38,6 +38,7 @@ export async function prepareLookup(
   return {
     signature,
     encoders: types.map(tokenEncoder),
+    coercions: types.map(parameterCoercion),
     text: (_value, text) => checked(text, "a value"),
     execute: (rows, signal) =>
       batched === undefined

@@ -1,4 +1,4 @@
-import { type ColumnInfo, type Fences, positionValues, type TableInfo } from "@mqb/sql/unstable";
+import { type ColumnInfo, type Fences, positionValues, quoteIdentifier, type TableInfo } from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import { rawRows } from "../client/query.ts";
 
@@ -14,12 +14,16 @@ JOIN pg_sequence q ON q.seqrelid = s.oid
 WHERE a.attrelid = $1::text::regclass AND a.attname = $2
 LIMIT 1`;
 
-/** The second column tells whether the server could compute the column's value from the time that a transaction began. */
+/**
+ * The second column tells whether the server could compute the column's value from the time that a transaction began. The
+ * last one is the column's default.
+ */
 const SERVER = `
 SELECT pg_is_in_recovery(),
   a.atthasdef OR c.relkind = 'v' OR EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal),
   has_table_privilege('pg_locks', 'SELECT') AND has_function_privilege('pg_lock_status()', 'EXECUTE')
-    AND has_table_privilege('pg_stat_activity', 'SELECT')
+    AND has_table_privilege('pg_stat_activity', 'SELECT'),
+  (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = c.oid AND adnum = a.attnum)
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid WHERE c.oid = $1::text::regclass AND a.attname = $2`;
 
 /**
@@ -64,6 +68,8 @@ const NEXT_TRANSACTION_ID = `
 SELECT id + age((id % 4294967296)::text::xid) FROM txid_snapshot_xmax(txid_current_snapshot()) AS id`;
 const OLDEST_TRANSACTION_ID = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
 
+const RANDOM_UUID = /^\(*(?:\w+\.)?(?:gen_random_uuid|uuid_generate_v[14]|uuidv4)\(/;
+
 /** Decides how to find the open transactions that may commit rows with already assigned values of the cursor. */
 export async function prepareFences(
   pool: Connections,
@@ -73,19 +79,29 @@ export async function prepareFences(
 ): Promise<Fences> {
   const { name } = key[0]!;
   const query = (sql: string) => pool.use((client) => rawRows(client, sql, [table.sql, name]), signal);
-  const [[isStandby, isComputed, seesLocks] = []] = await query(SERVER);
+  const [[isStandby, isComputed, seesLocks, initial] = []] = await query(SERVER);
   const [[sequence = null, cache = "1"] = []] = await query(SEQUENCE);
-  const limitation = cache === "1" ? undefined : `the sequence of ${name} gives each session ${cache} numbers at once`;
+  let disorder: string | undefined;
+  if (cache !== "1") disorder = `its sequence gives each session ${cache} numbers at once (CACHE ${cache})`;
+  else if (RANDOM_UUID.test(initial ?? "") && !(await holdsVersion7(pool, table, name, signal)))
+    disorder = "its default is a random UUID";
+
   if (isStandby === "t" || seesLocks === "f") {
     const cause = isStandby === "t" ? `${pool.target} is a standby` : "pg_locks or pg_stat_activity is not readable";
-    return {
-      limitation: limitation ?? `${cause}, so a transaction is visible only after its first write`,
-      ...byTransactionId(pool),
-    };
+    const limitation = `${cause}, so a transaction is visible only after its first write`;
+    return { disorder, limitation, ...byTransactionId(pool) };
   }
   const hasTime = key.some(({ neutral }) => neutral?.kind === "timestamp");
   const watchesAll = hasTime || (sequence === null && isComputed === "t");
-  return { limitation, ...byLocks(pool, { table, key, sequence, watchesAll }) };
+  return { disorder, ...byLocks(pool, { table, key, sequence, watchesAll }) };
+}
+
+/** An application can supply ordered UUIDs, and never use the column's default. */
+async function holdsVersion7(pool: Connections, table: TableInfo, name: string, signal: AbortSignal): Promise<boolean> {
+  const column = quoteIdentifier(name);
+  const greatest = `SELECT ${column} FROM ${table.sql} WHERE ${column} IS NOT NULL ORDER BY 1 DESC LIMIT 1`;
+  const [[value] = []] = await pool.use((client) => rawRows(client, greatest), signal);
+  return /^0.{13}7/.test(value ?? "");
 }
 
 interface LockSetup {

@@ -273,7 +273,7 @@ it("names file parts by the positions of their changes", async () => {
   await table();
   await db.sql(`SELECT pg_create_logical_replication_slot('${db.slot}', 'pgoutput')`);
   await db.sql("INSERT INTO t VALUES (1, 'a'), (2, 'b')");
-  const bridge = createBridge({ registry: createRegistry([standard, file, plugin]) });
+  const bridge = createBridge({ registry: createRegistry([standard, file, plugin]), baseDir: dir.path });
   const path = dir.file("parts");
   const output = { file: { path, format: "raw", name_by: "source_position" } };
   for (let n = 0; n < 2; n++) {
@@ -293,9 +293,11 @@ it("names file parts by the positions of their changes", async () => {
 });
 
 it("keeps all changes in order during a sink outage and a restart", async () => {
+  await using dir = await TempDir.create();
   await table();
   const sink = new CollectingPublisher();
   const bridge = createBridge({
+    baseDir: dir.path,
     registry: createRegistry([standard, plugin, fakePlugin({ sink: { publisher: () => sink } })]),
   });
   const options = {

@@ -223,7 +223,7 @@ describe("a missing slot", () => {
     await stored.clear();
     await stored.close?.();
     const second = await openCapture(withStore);
-    expect(second.log.text()).toMatch(/created the replication slot.*create_slot: false/);
+    expect(second.log.text()).toMatch(/created the replication slot.*earlier changes are not captured/);
     await second.close();
   });
 });

@@ -3,6 +3,7 @@ import {
   type Encoder,
   type PreparedLookup,
   quoteIdentifier,
+  rejected,
   type StatementPieces,
   sqlErrors,
 } from "@mqb/sql/unstable";
@@ -10,7 +11,7 @@ import { hasCast, textValue } from "../cast.ts";
 import { isTransient } from "../client/classify.ts";
 import type { Access } from "../client/session.ts";
 import { tokenEncoder } from "../convert.ts";
-import { quotingBytes, quotingText, RowJson } from "../source/row-json.ts";
+import { quotingBytes, quotingText, RowJson, valueText } from "../source/row-json.ts";
 import { sqlOf, valuesOf } from "./insert.ts";
 
 /** Runs the lookups of a batch in one transaction, so that each sees the writes of earlier ones. */
@@ -31,9 +32,10 @@ export async function prepareLookup(session: Access, query: StatementPieces): Pr
         (error: unknown) => (isTransient(error) ? Promise.reject(error) : false),
       );
   const reads = await isValid(quoting(sql, columns.length, quotingText));
-  // The driver ends a string at a NUL, so a statement that writes also returns the text of its columns quoted.
+  // The driver ends a string at a NUL, and replaces invalid UTF-8. A statement that writes cannot run again, so it also
+  // returns its columns quoted, as bytes.
   const quoted = columns
-    .map(({ column }) => `\n, ${column === null ? "NULL" : quotingText(quoteIdentifier(column))}`)
+    .map(({ column }) => `\n, ${column === null ? "NULL" : quotingBytes(quoteIdentifier(column))}`)
     .join("");
   const suffix = !reads && (await isValid(withoutSemicolon(sql) + quoted)) ? quoted : "";
   const json = new RowJson(columns);
@@ -41,20 +43,23 @@ export async function prepareLookup(session: Access, query: StatementPieces): Pr
     const text = hasCast(row) ? sqlOf(query, row).sql : sql;
     const statement = session.prepare(reads ? quoting(text, columns.length, quote) : withoutSemicolon(text) + suffix);
     const found = statement.get(...valuesOf(order, row)) as unknown[] | undefined;
-    return reads ? found : found?.map((value, i) => quotedText(value, found[columns.length + i]));
+    return reads
+      ? found
+      : found
+          ?.slice(0, columns.length)
+          .map((value, i) => exactValue(value, found[columns.length + i], columns[i]?.name));
   };
   return {
     encoders: order.map((): Encoder => tokenEncoder),
     text: (_value, text) => textValue(text),
-    // A statement that writes cannot be run again to fetch the bytes.
-    replacesInvalidUtf8: !reads,
     async execute(rows) {
       const lookUpAll = (): (Buffer | undefined)[] => {
         return rows.map((row) => {
           const found = first(row, quotingText);
           if (!found) return undefined;
+          if (!reads) return json.bytes(found);
           const text = json.text(found);
-          if (!reads || !text.includes("\ufffd")) return Buffer.from(text);
+          if (!text.includes("\ufffd")) return Buffer.from(text);
           // U+FFFD may be the driver's replacement for invalid UTF-8, so the row is read again as bytes.
           const exact = first(row, quotingBytes);
           return exact && json.bytes(exact);
@@ -74,11 +79,23 @@ function quoting(sql: string, columns: number, quote: (field: string) => string)
   return `WITH mqb_row(${names.join(", ")}) AS (${withoutSemicolon(sql)}\n) SELECT ${names.map(quote).join(", ")} FROM mqb_row`;
 }
 
-/** @param column The quoted text of the column that `value` comes from, or of a namesake if that is in a subquery. */
-function quotedText(value: unknown, column: unknown): unknown {
+/**
+ * Returns a result of a statement that writes, in the form of `quotingBytes`.
+ * @param column That form of the column that `value` comes from, or of a namesake if that is in a subquery.
+ * @throws A `permanent` error if the driver may have replaced invalid UTF-8. The write is then rolled back.
+ */
+function exactValue(value: unknown, column: unknown, name: string | undefined): unknown {
+  if (value instanceof Uint8Array) return valueText(value);
   if (typeof value !== "string") return value;
+
   const text = JSON.stringify(value);
-  return typeof column === "string" && column.startsWith(`${text.slice(0, -1)}\\u0000`) ? column : text;
+  const quoted = column instanceof Uint8Array ? Buffer.from(column).toString() : String(column);
+  if (quoted === text || quoted.startsWith(`${text.slice(0, -1)}\\u0000`)) return column;
+  if (!value.includes("\ufffd")) return text;
+
+  throw rejected(`the result ${name} of lookup_query contains U+FFFD, which may replace invalid UTF-8`, {
+    hint: "return the table's column itself instead of an expression",
+  });
 }
 
 function withoutSemicolon(sql: string): string {

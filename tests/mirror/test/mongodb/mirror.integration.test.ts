@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createBridge, createRegistry } from "@mqb/core";
 import mongodb from "@mqb/mongodb";
 import postgres from "@mqb/postgres";
-import { integer, pick, randomFrom, recordingLogger } from "@mqb/testkit";
+import { integer, pick, randomFrom, recordingLogger, TempDir } from "@mqb/testkit";
 import { Decimal128, MongoClient, ObjectId } from "mongodb";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
@@ -25,7 +25,10 @@ async function setUp() {
   const sql = new pg.Client(url);
   await sql.connect();
   const client = await MongoClient.connect(MONGODB_URL, { w: "majority", serverSelectionTimeoutMS: 120_000 });
-  const bridge = createBridge({ registry: createRegistry([mongodb, postgres]), log: recordingLogger() });
+  const dir = await TempDir.create();
+  onTestFinished(() => dir.remove());
+  const registry = createRegistry([mongodb, postgres]);
+  const bridge = createBridge({ registry, log: recordingLogger(), baseDir: dir.path });
   onTestFinished(async () => {
     await bridge.stop();
     const activeSlots = "SELECT 1 FROM pg_replication_slots WHERE active AND database = $1";

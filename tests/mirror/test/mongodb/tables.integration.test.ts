@@ -6,6 +6,7 @@ import { recordingLogger } from "@mqb/testkit";
 import { Binary, Decimal128, MongoClient, UUID } from "mongodb";
 import pg from "pg";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { temporaryBaseDir } from "../../../../scripts/testing/base-dir.ts";
 
 const MONGODB_URL = process.env["MQB_TEST_MONGODB_URL"]!;
 const uniqueName = (): string => `mqb_test_${randomUUID().slice(-12)}`;
@@ -35,7 +36,8 @@ async function setUp(ddl: string) {
   const name = uniqueName();
   const run = (text: string) => sql.query(text.replaceAll("@", name));
   await run(ddl);
-  const bridge = createBridge({ registry: createRegistry([mongodb, postgres]), log: recordingLogger() });
+  const registry = createRegistry([mongodb, postgres]);
+  const bridge = createBridge({ registry, log: recordingLogger(), baseDir: temporaryBaseDir() });
   onTestFinished(async () => {
     await bridge.stop();
     const slots = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE '@%'";

@@ -6,7 +6,7 @@ import httpBulk from "@mqb/http-bulk";
 import mongodb from "@mqb/mongodb";
 import postgres from "@mqb/postgres";
 import standard from "@mqb/standard";
-import { recordingLogger } from "@mqb/testkit";
+import { recordingLogger, TempDir } from "@mqb/testkit";
 import { Binary, Decimal128, Long, MongoClient, ObjectId } from "mongodb";
 import pg from "pg";
 import { afterAll, expect, it, onTestFinished } from "vitest";
@@ -35,7 +35,10 @@ export async function setUp(engine: Engine, ddl = "", indexes = ["@"]) {
   const named = (text: string) => text.replaceAll("@", name);
   const run = (text: string) => sql.query(named(text));
   await run(ddl);
+  const dir = await TempDir.create();
+  onTestFinished(() => dir.remove());
   const bridge = createBridge({
+    baseDir: dir.path,
     registry: createRegistry([expression, standard, httpBulk, mongodb, postgres]),
     log: recordingLogger(),
   });

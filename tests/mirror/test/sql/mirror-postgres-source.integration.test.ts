@@ -95,6 +95,7 @@ it("follows migrations that cancel out between two reads of the catalog", TIMEOU
     "CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id)",
     "CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10)",
   );
+  Object.assign(mirror.route.input.postgres_cdc!, { omit_generated_columns: true });
   await mirror.expectMirrored("rekeyed");
   await mirror.write(...Object.values(migrations).flat());
   await mirror.expectMirrored(...Object.keys(migrations));

@@ -46,8 +46,11 @@ describe("a mirror over an existing publication", TIMEOUT, () => {
       ...["kept", "readded", "removed", "added", "excluded"].map((name) => `INSERT INTO ${name} VALUES (1, 1)`),
       "ALTER PUBLICATION dba ADD TABLE readded, added",
     );
+    expect((await tryDrain(route)).error).toMatch(/public\.removed .* no longer in the publication.*,!public\.removed/);
+
+    Object.assign(mirror.input, { tables: "public.*,!excluded,!public.removed" });
     const second = await tryDrain(route);
-    expect(second.warnings).toContain("public.removed is no longer in the publication");
+    expect(second.error).toBe("");
     expect(second.warnings).not.toContain("copying public.kept again");
     for (const name of ["kept", "readded", "added"]) expect(await mirror.targetRows(name), name).toEqual(["1|1"]);
     expect(await target.query("SELECT to_regclass('excluded')")).toEqual(["NULL"]);

@@ -1,7 +1,5 @@
-import { createBridge } from "@mqb/core";
-import { recordingLogger } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { drain, registry } from "../../../sql/test/databases.ts";
+import { drain } from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 import { verifyMirror } from "./verify-mirror.ts";
 
@@ -83,6 +81,7 @@ it.each([
   const mirror = await createMirror(from, to, ...SCHEMAS[from], ...rows);
   const { route, write } = mirror;
   if (to === "postgres") Object.assign(route.output.sqlx, { schema: "public" });
+  if (from === "postgres") Object.assign(route.input.postgres_cdc!, { omit_generated_columns: true });
   await drain(route);
   await write("INSERT INTO c (p, price) VALUES (1, 6)");
   await drain(route);
@@ -99,17 +98,8 @@ it("compares a generated column that the target has, and names one that it lacks
     "CREATE TABLE t (id int PRIMARY KEY, price int DEFAULT 1, gross int GENERATED ALWAYS AS (price * 2) STORED)",
     "INSERT INTO t VALUES (1, 5)",
   );
-  const log = recordingLogger();
-  const route = createBridge({ registry, log }).route("copy", {
-    ...mirror.route,
-    exit_on_empty: true,
-    startup_timeout_ms: 60_000,
-  });
-  await route.start();
-  expect(await route.done).toMatchObject({ outcome: "completed" });
-  expect(log.entries).toContainEqual(
-    expect.objectContaining({ level: "warn", message: expect.stringContaining("generated column gross of public.t") }),
-  );
+  Object.assign(mirror.route.input.postgres_cdc!, { omit_generated_columns: true });
+  await drain(mirror.route);
 
   await mirror.target.query("ALTER TABLE t ADD gross int GENERATED ALWAYS AS (price * 3)");
   expect(await verifyMirror(mirror)).toMatchObject([{ equal: false, examples: [{ columns: ["gross"] }] }]);

@@ -124,6 +124,7 @@ it.each(["postgres", "sqlite"] as const)(
       "CREATE TABLE empty (id int PRIMARY KEY)",
       ...["par VALUES (1)", "kid VALUES (2)", "parts VALUES (3)"].map((rows) => `INSERT INTO ${rows}`),
     );
+    Object.assign(route.input.postgres_cdc!, { omit_generated_columns: true });
     if (to === "postgres") for (const sql of inherited) await target.query(sql);
     const differing = async (options?: object) =>
       (await verify(source, target, options))

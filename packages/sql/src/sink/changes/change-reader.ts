@@ -24,6 +24,10 @@ export interface Write {
   readonly replaced?: Row;
   /** Unchanged columns are omitted, so the row must already exist. */
   readonly isPartial: boolean;
+  /** The columns that the event omits because they did not change. Absent if another omitted column may be unchanged too. */
+  readonly unchanged: readonly ColumnInfo[] | undefined;
+  /** The columns outside `row` that a stored row resets to their defaults. */
+  readonly defaulted?: readonly ColumnInfo[];
   /** See `ChangeEvent.requiresRow`. */
   readonly requiresRow?: boolean | undefined;
   /** The event is from a database, which enforced its own unique indexes. False for an ordinary message or a keyed record. */
@@ -63,8 +67,6 @@ export interface ChangeSetup extends RecordSetup {
   readonly usesJournal: boolean;
   /** New fields become columns. */
   readonly addsColumns?: boolean | undefined;
-  /** See `TableSchema.clearedColumns`. */
-  readonly clearedColumns: () => Promise<ReadonlySet<ColumnInfo> | undefined>;
   /** A handler has produced the payloads. */
   readonly hasHandler?: boolean | undefined;
   /** The input reads events that its senders have written. */
@@ -80,9 +82,6 @@ export class ChangeReader {
   private readonly looseKey: ColumnInfo | undefined;
   private readonly encoders: ReadonlyMap<ColumnInfo, Encoder>;
   private readonly encoded = new EncodedRow();
-  /** What an absent field does to each column. Set by `prepare`; both lists are empty if all events have the same fields. */
-  private onAbsence: { readonly cleared: readonly ColumnInfo[]; readonly kept: readonly ColumnInfo[] } | undefined;
-  private hasWarnedOfKept = false;
 
   constructor(setup: ChangeSetup) {
     this.setup = setup;
@@ -91,19 +90,6 @@ export class ChangeReader {
     this.keyColumns = setup.columns.filter(({ name }) => setup.key.includes(name));
     this.looseKey = this.keyColumns.find(({ ignoresCase }) => ignoresCase);
     this.encoders = new Map(setup.columns.map((column) => [column, setup.table.encoder(column)]));
-  }
-
-  /** Call it before `read`. It queries the database only once, because a changed table gets a new reader. */
-  async prepare(): Promise<void> {
-    if (this.onAbsence) return;
-
-    const { columns, key, clearedColumns } = this.setup;
-    const cleared = await clearedColumns();
-    const candidates = cleared ? columns.filter(({ name, generated }) => !generated && !key.includes(name)) : [];
-    this.onAbsence = {
-      cleared: candidates.filter((column) => cleared?.has(column)),
-      kept: candidates.filter((column) => !cleared?.has(column)),
-    };
   }
 
   /** Throws a permanent error for an event that cannot be applied. */
@@ -193,7 +179,6 @@ export class ChangeReader {
     // A table that gains columns as they appear may not have an omitted one yet.
     const mayLackColumn = this.setup.addsColumns === true && event?.requiresRow === true && !!event.unchanged?.length;
     const isPartial = this.omitUnchanged(row, event?.unchanged ?? []) || mayLackColumn;
-    if (event) this.clearAbsent(row, event);
     const key = this.keyOf(row);
     const keyText = this.setup.key.map((name) => payloads.jsonOf(mapping, name)).join();
     const previous = event && this.previousKey(batch, index, event, mapping, key);
@@ -204,6 +189,7 @@ export class ChangeReader {
       keyText,
       previous,
       isPartial,
+      unchanged: event && this.unchangedColumns(event),
       requiresRow: event?.requiresRow,
       isFromDatabase: event !== undefined && (event.table !== undefined || !this.setup.isForwarded),
       isOrdered: (event?.ordering ?? "table") === "table",
@@ -223,23 +209,12 @@ export class ChangeReader {
     return columns.some((column) => column && !row.has(column));
   }
 
-  /** An event is the whole row, so a field that it neither has nor lists as unchanged was removed at the source. */
-  private clearAbsent(row: Map<ColumnInfo, Bound>, { operation, unchanged = [] }: ChangeEvent): void {
-    const { cleared = [], kept = [] } = this.onAbsence ?? {};
-    const unchangedColumns = unchanged.map((name) => this.payloads.map.find(name));
-    // Clear nothing if a step may have renamed an unchanged field, or a handler may derive other fields from it. The
-    // columns of those fields would look removed.
-    if (unchangedColumns.includes(undefined) || (this.setup.hasHandler && unchanged.length > 0)) return;
-
-    const isAbsent = (column: ColumnInfo): boolean => !row.has(column) && !unchangedColumns.includes(column);
-    for (const column of cleared) if (isAbsent(column)) row.set(column, null);
-
-    if (this.hasWarnedOfKept || operation !== "update" || !kept.some(isAbsent)) return;
-    this.hasWarnedOfKept = true;
-    const names = kept.map(({ name }) => name).slice(0, 20);
-    this.setup.warnings.warn(
-      `a field that is absent from an update keeps its stored value in the columns that mqb did not create (${names.join(", ")}); to clear such a column, set its field to null`,
-    );
+  private unchangedColumns({ unchanged = [] }: ChangeEvent): ColumnInfo[] | undefined {
+    const columns = unchanged.flatMap((name) => this.payloads.map.find(name) ?? []);
+    // A step may have renamed an unchanged field, or a handler may derive other fields from it. The columns of those fields
+    // would look removed.
+    const isUncertain = columns.length < unchanged.length || (this.setup.hasHandler && unchanged.length > 0);
+    return isUncertain ? undefined : columns;
   }
 
   private previousKey(

@@ -1,6 +1,7 @@
 import { hash, randomUUID } from "node:crypto";
 import { codeOf, describeError, type Logger, StoredFormat } from "@mqb/sdk";
 import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
+import { errors } from "../../errors.ts";
 import { chunks } from "../../state/batches.ts";
 import type { TableName } from "../../table-name.ts";
 import type { Change } from "./change-reader.ts";
@@ -60,18 +61,26 @@ export class Journal {
     this.sink = hash("sha256", `${setup.route}\0${setup.name.table}`).slice(0, 32);
   }
 
-  /** Creates the table if necessary. Without the privileges for it, warns and returns a journal that records nothing. */
+  /** Creates the table if necessary. Without the privileges for it, returns a journal that records nothing. */
   static async open(setup: JournalSetup, signal: AbortSignal): Promise<Journal> {
     const journal = new Journal(setup);
     try {
       await journal.load(signal);
     } catch (error) {
       if (codeOf(error) !== "MQB_SQL_ENVIRONMENT" || journal.isReadingTarget) throw error;
-      setup.log.warn(
-        `cannot use the table ${TABLE}, so change events are applied again after a crash, which can corrupt columns that they omit as unchanged; grant access to it or set REPLICA IDENTITY FULL on a PostgreSQL source: ${describeError(error)}`,
-      );
+      setup.log.info(`cannot use the table ${TABLE}, so redelivered events are applied again: ${describeError(error)}`);
     }
     return journal;
+  }
+
+  /** Throws if the change would take another row's values when it is redelivered, and the journal cannot prevent that. */
+  checkRepeatable(change: Change): void {
+    if (this.sql !== undefined || change.type !== "write" || !change.isPartial || !change.previous) return;
+    throw errors.CHANGE({
+      operation: "update",
+      reason: `it may change its key and omits unchanged columns, so it cannot be applied safely without the table ${TABLE}`,
+      hint: `allow the user to create and write ${TABLE}`,
+    });
   }
 
   /** Removes the leading changes that were applied before the journal was opened, and later repeats in an ordered stream. */

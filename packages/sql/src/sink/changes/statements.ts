@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Bound, ColumnInfo, KeyedTable, Sql, TableInfo, TableTransaction } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { chunks } from "../../state/batches.ts";
 import type { Change, Row, Write } from "./change-reader.ts";
+import type { Conflict } from "./conflicts.ts";
 
 /** Keeps a DELETE well below SQLite's limit on expression depth. */
 const MAX_DELETES = 200;
@@ -49,21 +51,24 @@ export class ChangeStatements {
     }
   }
 
-  /** Deletes other rows that hold one of the written row's unique values. */
-  async deleteConflicts({ row, key, previous = key }: Write): Promise<void> {
-    const conflicts = this.info.uniqueKeys.flatMap((names) => {
-      const values = [...row].filter(([{ name }, value]) => names.includes(name) && value !== null);
-      return values.length === names.length ? [this.matches(values)] : [];
-    });
-    const where = [
-      "(",
-      ...join(conflicts, " OR "),
-      ") AND NOT ",
-      ...this.matches(key),
-      " AND NOT ",
-      ...this.matches(previous),
-    ];
-    await this.delete(where);
+  /** Deletes the outdated rows that hold one of the written row's unique values. */
+  async deleteOutdated({ write, enforcedKeys, supersededKeys }: Conflict): Promise<void> {
+    const { row, key, previous = key } = write;
+    const others = [" AND NOT ", ...this.matches(key), " AND NOT ", ...this.matches(previous)];
+
+    for (const names of this.info.uniqueKeys) {
+      const values = new Map([...row].filter(([{ name }, value]) => names.includes(name) && value !== null));
+      if (values.size < names.length) continue;
+
+      const conflicts = [...this.matches(values), ...others];
+      // Values that only the target's collation treats as equal may both exist in the source.
+      if (enforcedKeys.includes(names)) {
+        const identical = Array.from(values, ([column, value]) => this.table.identical(column, value));
+        await this.delete(join([conflicts, ...identical], " AND "));
+      }
+      for (const keys of chunks(supersededKeys, MAX_DELETES))
+        if (await this.delete([...conflicts, " AND ", ...this.matchesAny(keys)])) break;
+    }
   }
 
   private isUpsert(change: Change): change is Write & { readonly isPartial: false } {
@@ -75,10 +80,7 @@ export class ChangeStatements {
   private async checkExistence(writes: readonly Write[]): Promise<void> {
     const first = new Map<string, Write>();
     for (const write of writes) if (!first.has(write.keyText)) first.set(write.keyText, write);
-    const where = join(
-      Array.from(first.values(), ({ key }) => this.matchesExactly(key)),
-      " OR ",
-    );
+    const where = this.matchesAny(Array.from(first.values(), ({ key }) => key));
     const [row] = await this.transaction.query([`SELECT count(*) FROM ${this.rows} WHERE `, ...where]);
     const surplus = Number(String(row![0])) - [...first.values()].filter(({ isInsert }) => !isInsert).length;
     if (surplus !== 0) this.onDivergence?.(surplus > 0 ? "an insert found its row in the target" : NO_ROW_TO_UPDATE);
@@ -88,12 +90,14 @@ export class ChangeStatements {
     const rows = new Map<string, Bound[]>();
     // Only a constraint could observe an intermediate version of a row.
     const keepsLastOnly = this.info.uniqueKeys.length === 1 && !this.info.hasForeignKeys;
+    const { defaulted = [] } = changes[start] as Write;
     let i = start;
     for (; i < changes.length; i++) {
       const change = changes[i]!;
       if (!this.isUpsert(change) || (rows.has(change.keyText) && !keepsLastOnly)) break;
       const { row } = change;
       if (row.size !== columns.length || !columns.every((column) => row.has(column))) break;
+      if (!isDeepStrictEqual(change.defaulted ?? [], defaulted)) break;
       rows.set(
         change.key.size === 0 ? String(i) : change.keyText,
         columns.map((column) => row.get(column)),
@@ -103,6 +107,8 @@ export class ChangeStatements {
     const sample = changes.slice(start, Math.min(i, start + SAMPLED_KEYS));
     if (keys[0]!.size > 0 && sample.every(({ isInStep }) => isInStep)) await this.checkExistence(sample as Write[]);
     await this.rejectMergedKeys(keys);
+    for (const part of defaulted.length > 0 ? chunks(keys, MAX_DELETES) : [])
+      await this.resetToDefaults(defaulted, this.matchesAny(part));
     await this.transaction.upsert(columns, [...rows.values()]);
     // The rows may also collide with each other.
     if (keys.length > 1) await this.rejectMergedKeys(keys);
@@ -145,6 +151,16 @@ export class ChangeStatements {
     return ["(", ...join([this.matches(key), ...exact], " AND "), ")"];
   }
 
+  private matchesAny(keys: readonly Row[]): Sql {
+    const conditions = keys.map((key) => this.matchesExactly(key));
+    return ["(", ...join(conditions, " OR "), ")"];
+  }
+
+  private async resetToDefaults(columns: readonly ColumnInfo[], where: Sql): Promise<void> {
+    const assignments = columns.map(({ name, defaultSql }) => `${this.table.quote(name)} = ${defaultSql}`);
+    await this.transaction.write([`UPDATE ${this.rows} SET ${assignments.join(", ")} WHERE `, ...where]);
+  }
+
   private async remove(row: Row, { isInStep = false, requiresRow = false }): Promise<void> {
     if (await this.deleteOne(row)) return;
     if (isInStep) this.onDivergence?.("an update or delete matched no row of the target");
@@ -183,6 +199,7 @@ export class ChangeStatements {
     requiresRow,
     isInsert,
     isInStep,
+    defaulted = [],
   }: Write & Change): Promise<void> {
     await this.rejectMergedKeys([key], previous);
     if (previous) await this.rejectMergedKeys([previous], key);
@@ -207,6 +224,7 @@ export class ChangeStatements {
         hint: "copy the existing rows with consume: capture_all, or set REPLICA IDENTITY FULL on the source table",
       });
     }
+    if (defaulted.length > 0) await this.resetToDefaults(defaulted, where);
     const identities = [...row].filter(([column]) => column.identity);
     if (identities.length > 0 && !(await this.exists([...where, " AND ", ...this.matches(identities)])))
       return this.reinsert(row, where);

@@ -72,20 +72,6 @@ export class TableOwnership {
     }
   }
 
-  /** Returns the names of the columns that mqb created, in this run or an earlier one. */
-  async createdColumns(): Promise<readonly string[]> {
-    const { database, table } = this.setup;
-    if ((await database.traits(table))?.isMarked) return (await this.registry.read(table))?.record.ownColumns ?? [];
-
-    try {
-      return (await this.registry.read(table))?.record.addedColumns ?? [];
-    } catch (error) {
-      // The user may have privileges only for this table.
-      if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
-      return [];
-    }
-  }
-
   /** Call it before the DDL that creates these columns. Returns whether the table has a record, and so needs `OWNER_MARK`. */
   async recordColumns(columns: readonly ColumnDescription[], isNewTable: boolean): Promise<boolean> {
     const { config, context, database, table, target } = this.setup;
@@ -96,10 +82,7 @@ export class TableOwnership {
 
     const dialect = await database.schemaDialect();
     const names = columns.map(({ name }) => this.fields.columnName(name, dialect) || UNNAMED_COLUMN);
-    if (!isNewTable && !(await database.traits(table))?.isMarked) {
-      if (this.followsChanges && this.fields.mayVary) await this.recordAdded(names);
-      return false;
-    }
+    if (!isNewTable && !(await database.traits(table))?.isMarked) return false;
 
     try {
       const before = isNewTable ? undefined : (await this.registry.read(table))?.record;
@@ -108,6 +91,7 @@ export class TableOwnership {
       await this.registry.update(table, {
         ownColumns: [...new Set([...(before?.ownColumns ?? []), ...names])],
         addedColumns: undefined,
+        tracksStreams: isNewTable || before?.tracksStreams,
         inferred: withNames(before?.inferred, inferred),
         instants: withNames(before?.instants, instants),
         isCreated: isNewTable ? this.followsChanges : before?.isCreated,
@@ -121,17 +105,6 @@ export class TableOwnership {
         `after a restart, ${target} will reject the values that need a new or wider column, because mqb_tables cannot be written: ${describeError(error)}`,
       );
       return false;
-    }
-  }
-
-  /** Records the columns that mqb adds to the user's table. Without the privileges for that, they count as the user's. */
-  private async recordAdded(names: readonly string[]): Promise<void> {
-    const { table } = this.setup;
-    try {
-      const before = (await this.registry.read(table))?.record.addedColumns ?? [];
-      await this.registry.update(table, { addedColumns: [...new Set([...before, ...names])] });
-    } catch (error) {
-      if (codeOf(error) !== errors.ENVIRONMENT.code) throw error;
     }
   }
 

@@ -22,11 +22,12 @@ export interface TableRecord {
   readonly receives?: string | undefined;
   /** The columns that mqb created in a table with `OWNER_MARK`, as the database names them. */
   readonly ownColumns?: readonly string[] | undefined;
-  /**
-   * The columns that mqb added to a table without the mark. They are separate from `ownColumns`, which would be out of
-   * date if the user has replaced mqb's table with their own.
-   */
+  /** The columns that an earlier release added to a table without the mark. */
   readonly addedColumns?: readonly string[] | undefined;
+  /** Every change stream that wrote the table has recorded its columns, so a new one inherits none. See `WrittenColumns`. */
+  readonly tracksStreams?: boolean | undefined;
+  /** Only in the separate record of a change stream: the columns that it has written. */
+  readonly writtenColumns?: readonly string[] | undefined;
   /** The columns whose types mqb inferred from values. */
   readonly inferred?: readonly string[] | undefined;
   /** Those of `inferred` that were created for instants. */

@@ -1,6 +1,6 @@
 import { errors as commonErrors, type MessageBatch, Mutex } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
-import type { ColumnInfo, TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import { hasChangeEvents } from "../changes/writer.ts";
@@ -71,15 +71,9 @@ export class TableSchema {
     };
   }
 
-  /**
-   * Returns the columns that a change event sets to NULL if it lacks their fields. Returns `undefined` if every event has
-   * the same fields. Call it after `prepare`.
-   */
-  async clearedColumns({ columns }: TableInfo): Promise<ReadonlySet<ColumnInfo> | undefined> {
-    if (!this.fields.mayVary) return undefined;
-
-    const created = await this.ownership.createdColumns();
-    return new Set(columns.filter(({ name, notNull, generated }) => created.includes(name) && !notNull && !generated));
+  /** Whether two messages can have different fields. Read it after `prepare`. */
+  get fieldsVary(): boolean {
+    return this.fields.mayVary;
   }
 
   /**

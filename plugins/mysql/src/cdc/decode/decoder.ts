@@ -65,7 +65,8 @@ export interface DecoderHost {
   unsupported(reason: string): void;
   /** Pauses the stream after the current event. */
   waitFor(work: Promise<void>): void;
-  warn(message: string): void;
+  /** Reports that the delivered changes differ from what happened to the tables. The stream continues. */
+  diverged(reason: string): void;
 }
 
 /** A delete, or an update with a test for the columns that it may have changed, by name in lower case. */
@@ -133,6 +134,10 @@ export class Decoder {
   private gtid: string | undefined;
   /** A multi-statement transaction is open. */
   private isInTransaction = false;
+  /** The name in the last `XA END`. */
+  private xid = "";
+  /** The open XA transactions that this stream has read, and of which it has delivered no row. */
+  private readonly unselectedXids = new Set<string>();
   private ordinal = 0;
   private openBytes = 0;
 
@@ -279,13 +284,13 @@ export class Decoder {
     if (!this.log.isOpen) return;
     const wasDelivered = this.log.discard();
     if (this.mirror) this.mirror.rolledBack(this.begin);
-    else if (wasDelivered) this.host.warn("the server rolled back a large transaction after part of it was delivered");
+    else if (wasDelivered)
+      this.host.diverged("the server rolled back a large transaction after part of it was delivered");
   }
 
   private prepare(isOnePhase: boolean): void {
     if (!isOnePhase) this.mirror?.prepared(this.begin);
-    if (!isOnePhase && !this.mirror && this.ordinal > 0)
-      this.host.warn("rows of an XA transaction are delivered when it is prepared, even if it is later rolled back");
+    if (isOnePhase || this.ordinal > 0) this.unselectedXids.delete(this.xid);
     this.commit();
   }
 
@@ -336,9 +341,18 @@ export class Decoder {
       host.unsupported("a statement was written instead of rows; binlog_format was not ROW in its session");
     if (statement.kind === "unreadable") host.unsupported("a statement whose tables cannot be determined");
     if (statement.kind === "schema" && statement.movesRows && isSelected)
-      host.warn("a statement changed the rows of a partition, which produces no change events");
+      host.diverged("a statement changed the rows of a partition, which produces no change events");
     if (statement.kind === "rollback to" && this.ordinal > 0)
-      host.warn("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
+      host.diverged("a transaction was rolled back to a savepoint, but all of its logged changes were delivered");
+
+    if (statement.kind === "xa end") {
+      this.xid = statement.name;
+      this.unselectedXids.add(this.xid);
+    }
+    if (statement.kind === "xa commit") this.unselectedXids.delete(statement.name);
+    // This includes a transaction that was prepared before the stream began, because an earlier run may have delivered it.
+    if (statement.kind === "xa rollback" && !this.unselectedXids.delete(statement.name))
+      host.diverged("an XA transaction was rolled back, but rows are delivered when it is prepared");
   }
 
   private undescribed(table: SourceTable | undefined, what: string): void {

@@ -120,7 +120,11 @@ export class MysqlMirrorSource implements MirrorSource {
     for (const entry of history.list("cascade"))
       if (known.has(entry) && entry.until === undefined) history.set("cascade", entry.fact, position);
     for (const table of all.filter(({ isVersioned }) => isVersioned))
-      resources.warnOnce(`${sourceTableName(table)} is skipped: system-versioned tables cannot be mirrored`);
+      resources.reportOmission({
+        subject: `the table ${sourceTableName(table)}`,
+        reason: "a system-versioned table cannot be mirrored",
+        hint: resources.exclusionHint(table, "*", "cursor_id"),
+      });
     for (const { child } of found?.cascades.filter(({ child }) => patterns.matches(child)) ?? [])
       resources.warnOnce(
         `the server does not log foreign key actions (CASCADE, SET NULL) on ${sourceTableName(child)}, so the whole table is copied again whenever one may have run`,

@@ -25,7 +25,7 @@ export interface BinlogReaderSetup {
   readonly heartbeatMs: number;
   readonly splitsKeyChange: boolean;
   readonly values: ValueOptions;
-  readonly context: Pick<OpenContext, "clock" | "log" | "signal">;
+  readonly context: Pick<OpenContext, "clock" | "log" | "signal" | "reportDropped">;
 }
 
 /** The number of missed heartbeats that is a timeout. */
@@ -150,8 +150,12 @@ export class BinlogReader implements LogReader, DecoderHost {
       });
   }
 
-  warn(message: string): void {
-    this.setup.context.log.warn(`${message} (${this.currentPosition()} of ${this.setup.pool.target})`);
+  diverged(reason: string): void {
+    const { context, pool } = this.setup;
+    const position = this.currentPosition();
+    const hint = "copy the table again; consume: mirror does that by itself";
+    const subject = `the change at ${position}`;
+    context.reportDropped(position, cdcErrors.NOT_CAPTURED({ subject, target: pool.target, reason }, { hint }));
   }
 
   private event(bytes: Buffer, at: number, end: number): void {

@@ -6,7 +6,7 @@ import { describe } from "../../catalog.ts";
 import { dialect } from "../../dialect/dialect.ts";
 import { KIND } from "../../values/write.ts";
 import { findPublication, type PublishedTable } from "../server/catalog.ts";
-import { findSelectedTables } from "../server/selected-tables.ts";
+import { findSelectedTables, type SelectedTable } from "../server/selected-tables.ts";
 import type { Resources } from "./resources.ts";
 
 /** Implements `Consumer.describe`. */
@@ -17,9 +17,10 @@ export async function describeTables(
 ): Promise<TableDescription[]> {
   const { config } = resources;
   const isRequested = (table: SourceTable): boolean => name === undefined || sourceTableName(table) === name;
+  const isRead = ({ isUnlogged }: SelectedTable): boolean => !isUnlogged || resources.consume === "snapshot";
   const tables =
     config.publication == null || resources.consume === "mirror"
-      ? (await findSelectedTables(client, config, isRequested)).tables.filter(({ isUnlogged }) => !isUnlogged)
+      ? (await findSelectedTables(client, config, isRequested)).tables.filter(isRead)
       : ((await findPublication(client, config.publication))?.tables.filter(isRequested) ?? []);
 
   const descriptions: TableDescription[] = [];
@@ -40,14 +41,8 @@ export async function describeTable(
   const info = await describe(client, { schema: table.schema, table: table.table, written: name, exact: true });
   if (!info) return undefined;
 
-  const all = info.columns;
   const oids = new Map(table.columns.map((published) => [published.name, published.type]));
-  for (const column of all.filter((item) => item.generated && !oids.has(item.name)))
-    resources.warnOnce(
-      `the generated column ${column.name} of ${name} is not copied, because PostgreSQL does not publish it; unless the target has it, add it there with the same expression`,
-    );
-
-  const columns = all.flatMap((column) => {
+  const columns = info.columns.flatMap((column) => {
     const oid = oids.get(column.name);
     if (oid === undefined) return [];
     return resources.types.of(oid).kind === KIND.base64 ? asText(column) : column;

@@ -5,6 +5,7 @@ import { errors } from "../../errors.ts";
 import type { CdcConfig } from "../config.ts";
 import type { PublishedTables } from "../server/published-tables.ts";
 import type { SelectedTable, Selection } from "../server/selected-tables.ts";
+import { checkOmissions } from "./omissions.ts";
 import type { Resources } from "./resources.ts";
 
 const MAX_LISTED_TABLES = 10;
@@ -63,17 +64,19 @@ export async function acceptPublishedTables(
   resources.warnOnce(`mqb only reads ${publication}, and cannot notice ${UNNOTICED[scope]}`);
 
   for (const table of others.filter((other) => patterns.matches(other) && state.wasStarted(other)))
-    resources.warnOnce(
-      `${sourceTableName(table)} is no longer in ${publication}, so its copy is outdated until it is added again`,
-    );
+    resources.reportOmission({
+      subject: `the table ${sourceTableName(table)}`,
+      reason: `it is no longer in ${publication}, so its copy is outdated`,
+      hint: `have it added again, or ${resources.exclusionHint(table, "*.*", "slot_name")}`,
+    });
 
   const missing = others.filter((other) => patterns.matches(other) && !state.wasStarted(other));
   if (missing.length > 0) resources.warnOnce(`not in ${publication}, and so not mirrored: ${someOf(missing)}`);
 
-  for (const table of tables) {
+  const logged = await checkOmissions(resources, tables);
+  for (const table of logged) {
     const name = sourceTableName(table);
-    if (table.isUnlogged) resources.warnOnce(`${name} is skipped: it has unlogged or foreign partitions`);
-    else if (table.lacksIdentity && table.isPartitioned)
+    if (table.lacksIdentity && table.isPartitioned)
       resources.warnOnce(
         `${name} has no usable replica identity, so the whole table is copied again after an update or delete; add a primary key`,
       );
@@ -83,7 +86,6 @@ export async function acceptPublishedTables(
       );
   }
 
-  const logged = tables.filter(({ isUnlogged }) => !isUnlogged);
   await resources.warnAboutOldRows(client, logged);
   return logged;
 }

@@ -23,6 +23,7 @@ import { ExactSnapshots } from "../snapshot/exact-snapshots.ts";
 import { describeTable } from "./describe.ts";
 import { acceptPublishedTables } from "./existing-publication.ts";
 import { MirrorCatalog } from "./mirror-catalog.ts";
+import { checkOmissions } from "./omissions.ts";
 import { createMainSlot } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
 import type { Resources } from "./resources.ts";
@@ -129,15 +130,14 @@ export async function publishSelectedTables(
   client: pg.Client,
   selected: readonly SelectedTable[],
 ): Promise<SelectedTable[]> {
-  const tables = selected.filter(({ isUnlogged }) => !isUnlogged);
-  for (const table of selected) {
+  const tables = await checkOmissions(resources, selected);
+  for (const table of tables) {
     const name = sourceTableName(table);
     const effect =
       resources.consume === "mirror"
         ? "the whole table is copied again after an update or delete"
         : "its updates and deletes are not captured";
-    if (table.isUnlogged) resources.warnOnce(`${name} is skipped: an unlogged table cannot be published`);
-    else if (table.lacksIdentity)
+    if (table.lacksIdentity)
       resources.warnOnce(
         `${name} has no usable replica identity, so only its inserts are published and ${effect}; add a primary key${table.isPartitioned ? "" : " or set REPLICA IDENTITY FULL"}`,
       );

@@ -9,6 +9,7 @@ import { identifyServer } from "../server/server.ts";
 import { createSlot } from "../server/slot.ts";
 import { PROCESS } from "../stream/slot-reader.ts";
 import type { Resources } from "./resources.ts";
+import { hasUsedSlot } from "./used-slot.ts";
 
 /** Set once `pin` has ensured that the slot exists. */
 export const PINNED = sessionKey("pinned");
@@ -49,9 +50,10 @@ export async function createMainSlot(resources: Resources, exports: boolean): Pr
 
 /** A new snapshot does not close the gap either: it contains no deletes. */
 async function rejectGap(resources: Resources): Promise<void> {
-  const { context, target, slot, checkpoint } = resources;
+  const { config, context, target, slot, checkpoint } = resources;
   if (context.session.has(PROCESS) || context.session.has(PINNED)) throw errors.SLOT_DROPPED({ slot, target });
-  if (await checkpoint?.readPosition(parseLsn)) throw errors.SLOT_DROPPED({ slot, target });
+  const hasPosition = checkpoint ? await checkpoint.readPosition(parseLsn) : await hasUsedSlot(config, context);
+  if (hasPosition) throw errors.SLOT_DROPPED({ slot, target });
   const { isDone, from } = await resources.snapshotProgress();
   if (isDone || from) throw errors.SLOT_DROPPED({ slot, target });
 }
@@ -65,10 +67,12 @@ function logCreation({ config, context, slot, target }: Resources, lsn: bigint, 
     return;
   }
   const gap = `${created}; earlier changes are not captured`;
-  const advice = "set create_slot: false so that a lost slot is an error";
   if (config.temporary_slot) context.log.info(gap);
-  else if (!wasPromoted) creationLog(context.log).info(`${gap}; ${advice}`);
-  else context.log.warn(`${gap}. This server was promoted or restored, which can lose a slot; ${advice}`);
+  else if (!wasPromoted) creationLog(context.log).info(gap);
+  else
+    context.log.warn(
+      `${gap}. This server was promoted or restored, which can lose a slot; set create_slot: false so that a lost slot is an error`,
+    );
 }
 
 /** Stores the server process of a stream that is about to start, so that the next holder of the lease can end it. */

@@ -16,6 +16,7 @@ import { heartbeatOf } from "../stream/keep-alive.ts";
 import { SlotReader, type SlotReaderSetup } from "../stream/slot-reader.ts";
 import { createMainSlot, recordSender, terminateOwnSender } from "./open-slot.ts";
 import type { Resources } from "./resources.ts";
+import { recordUsedSlot } from "./used-slot.ts";
 
 /** The server that the positions in the session belong to. */
 export const SERVER = sessionKey<string>("server");
@@ -43,6 +44,7 @@ export async function openStream(
   const client = await resources.connect(true);
   const server = await identifyServer(client, target);
   const position = await positionOf(resources, admin, found, server);
+  await recordUsedSlot(config, context, formatLsn(position), server);
   // Streaming would occupy and advance the route's slot, so a dry run reads a copy that ends with its connection.
   const streamed = context.readOnly ? await copySlot(client, slot, target) : slot;
   await recordSender(resources, client);

@@ -14,6 +14,7 @@ import { existingSlot, waitForSlot } from "../server/slot.ts";
 import { beginSnapshot, snapshotReader } from "../snapshot/reader.ts";
 import { describeTables } from "./describe.ts";
 import { checkExistingPublication } from "./existing-publication.ts";
+import { checkGeneratedColumns } from "./omissions.ts";
 import { openMirror, publishSelectedTables } from "./open-mirror.ts";
 import { createMainSlot, PINNED, terminateOwnSender } from "./open-slot.ts";
 import { openStream } from "./open-stream.ts";
@@ -140,6 +141,8 @@ async function prepareTables(
   if (config.publication != null) {
     const publication = await preparePublication(admin, config.publication, resources);
     for (const warning of publicationWarnings(publication, config.publication, table)) resources.warnOnce(warning);
+    // The publication defines the events, so only a target that is to equal the tables needs more.
+    if (resources.context.routeOutput?.appliesChanges) await checkGeneratedColumns(resources, publication.tables);
     await resources.warnAboutOldRows(admin, publication.tables);
     return publication.tables;
   }

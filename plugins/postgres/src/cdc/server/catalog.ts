@@ -7,6 +7,8 @@ export interface PublishedTable {
   readonly schema: string;
   readonly table: string;
   readonly columns: readonly { readonly name: string; readonly type: number; readonly isKey: boolean }[];
+  /** The generated columns that `columns` lacks, unless the publication has a column list that shows a choice. */
+  readonly omittedColumns: readonly string[];
   readonly primaryKey: readonly string[];
   /** The publication's row filter. */
   readonly filter: string | undefined;
@@ -40,7 +42,8 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
   const rows = await rawRows(
     client,
     `SELECT p.schemaname, p.tablename, ${filter}, c.relreplident, a.attname, a.atttypid,
-       coalesce(i.is_primary, false), coalesce(i.is_identity, false), c.relkind
+       coalesce(i.is_primary, false), coalesce(i.is_identity, false), c.relkind,
+       (SELECT json_object_agg(attname, attgenerated <> '') FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)
      FROM pg_publication_tables p
      JOIN pg_namespace n ON n.nspname = p.schemaname
      JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = p.tablename
@@ -59,17 +62,21 @@ export async function findPublication(client: pg.ClientBase, name: string): Prom
   const changes = found[1] === "t";
   const tables: PublishedTable[] = [];
   for (const tableRows of groupBy(rows, ([schema, table]) => JSON.stringify([schema, table])).values()) {
-    const [schema, table, rowFilter, identity, , , , , kind] = tableRows[0]!;
+    const [schema, table, rowFilter, identity, , , , , kind, all] = tableRows[0]!;
     const isFull = identity === "f";
     const columns = tableRows.map(([, , , , column, type, , isIdentity]) => ({
       name: column!,
       type: Number(type),
       isKey: isFull || isIdentity === "t",
     }));
+    const omitted = Object.entries(JSON.parse(all!) as Record<string, boolean>).filter(
+      ([column]) => !columns.some((published) => published.name === column),
+    );
     tables.push({
       schema: schema!,
       table: table!,
       columns,
+      omittedColumns: omitted.every(([, isGenerated]) => isGenerated) ? omitted.map(([column]) => column) : [],
       primaryKey: tableRows.filter((row) => row[6] === "t").map((row) => row[4]!),
       filter: rowFilter ?? undefined,
       lacksIdentity: changes && !columns.some(({ isKey }) => isKey),

@@ -1,4 +1,4 @@
-import type { MirrorTable, TablePart } from "@mqb/cdc";
+import { consumeOf, type MirrorTable, type TablePart } from "@mqb/cdc";
 import { TablePatterns } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { lastRows, rawRows } from "../../client/query.ts";
@@ -167,8 +167,10 @@ export async function findSelectedTables(
   // The server would compile the query from about 50 tables on, which takes seconds.
   const rows = await lastRows(client, `SET LOCAL jit = off; ${DETAILS} WHERE c.oid = ANY ('{${oids.join()}}'::oid[])`);
   const memberships = new Map(published?.members.map(({ oid, membership }) => [oid, membership]));
+  // Only the log lacks generated columns.
+  const readsGenerated = consumeOf(config) === "snapshot" && !config.omit_generated_columns;
   const tables = rows.map(([json]) => {
-    const table = toTable(JSON.parse(json!) as Details);
+    const table = toTable(JSON.parse(json!) as Details, readsGenerated);
     const membership = memberships.get(table.oid);
     return membership ? asMember(table, membership) : table;
   });
@@ -186,14 +188,14 @@ function asMember(table: SelectedTable, membership: Membership): SelectedTable {
   };
 }
 
-function toTable(details: Details): SelectedTable {
+function toTable(details: Details, readsGenerated: boolean): SelectedTable {
   const { oid, schema, table, isPartitioned, position } = details;
   const partitions = details.partitions.map((part) => ({ ...part, emptyAt: part.hasData ? undefined : position }));
   const usableKey = identityKey(details);
   const lacksIdentity = usableKey === undefined;
   const key = usableKey ?? [];
   const isFull = !lacksIdentity && details.identity === "f";
-  const columns = details.columns.filter(({ isGenerated }) => !isGenerated);
+  const columns = details.columns.filter(({ isGenerated }) => readsGenerated || !isGenerated);
   // With REPLICA IDENTITY FULL, the log does not show that the primary key was missing for a while.
   const keyConstraint = isFull ? details.keyConstraint : "";
   const parts: TablePart[] = [
@@ -217,6 +219,7 @@ function toTable(details: Details): SelectedTable {
     hasKey: key.length > 0,
     estimatedRows: details.estimatedRows || undefined,
     columns: columns.map(({ name, type }) => ({ name, type, isKey: isFull || key.includes(name) })),
+    omittedColumns: details.columns.filter((column) => !columns.includes(column)).map(({ name }) => name),
     partitions: new Map(partitions.map((partition) => [partition.oid, partition])),
     parts,
     definition: JSON.stringify(parts.map(({ definition }) => definition)),
