@@ -98,8 +98,9 @@ const options = z.strictObject({
       examples: ["file:///var/lib/mqb/cursors.json"],
       "x-mqb-side": "input",
     }),
-  require_subscriber: field(z.boolean(), false, {
-    description: "With `subscribe_mode`: fail a message that no queue receives, instead of discarding it.",
+  require_subscriber: z.boolean().nullish().meta({
+    description:
+      "With `subscribe_mode`: fail a message that no queue receives, instead of discarding it. Default: `true`; in mq-bridge syntax only in a drain.",
     "x-mqb-side": "output",
   }),
   prefetch_count: field(integer(1, 65_535), 100, {

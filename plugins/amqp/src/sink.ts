@@ -11,6 +11,7 @@ import {
   Notifier,
   type Outcome,
   replied,
+  requireSubscriber,
   type Writer,
 } from "@mqb/sdk";
 import type { Client } from "./client.ts";
@@ -40,13 +41,15 @@ export const sink = batchSink<Config, Client, Publication>({
     const fromMessage = config.keep_routing_key || /\$\{(metadata|payload|message)\b/.test(routingKey);
     const edit = messageEditor(context, PROPERTY_OPTIONS);
     await declareOutput(context);
-    // A broadcast without subscribers is not an error.
+    const unreceived = config.subscribe_mode ? requireSubscriber(context, fromMessage) : undefined;
     const defaults = {
-      mandatory: !config.subscribe_mode || config.require_subscriber,
+      mandatory: !config.subscribe_mode || unreceived !== undefined,
       persistent: !config.no_persistence,
     };
     const encoder = new Encoder(defaults, context);
     const publisher = new Publisher(client, exchange, target, (key) => {
+      if (unreceived) return unreceived;
+
       const reason = `no queue receives the routing key ${JSON.stringify(key)}`;
       const hint = exchange
         ? "check routing_key, bind a queue to the exchange, or give it an alternate exchange"

@@ -1,5 +1,6 @@
 import {
   type BacklogContext,
+  type Consumer,
   errors,
   once,
   type OpenContext,
@@ -49,7 +50,7 @@ export const source: Source<Config, Client> = {
     if (config.subscribe_mode) return await consumer.open(config, context, connect);
     const connected = once(connect);
     const known = context.session.get(READER);
-    if (known) return await known.open(config, context, connect);
+    if (known) return withDeliveryLimit(await known.open(config, context, connect), context);
     const reader = await openWith(
       connected,
       context,
@@ -62,9 +63,14 @@ export const source: Source<Config, Client> = {
       },
       async () => await (await connected()).release(),
     );
-    return await reader.open(config, context, connected);
+    return withDeliveryLimit(await reader.open(config, context, connected), context);
   },
 };
+
+/** Tells the route that it must not stop at a message of a quorum queue, because each restart would use up a delivery. */
+function withDeliveryLimit(opened: Consumer, { session }: OpenContext): Consumer {
+  return Object.assign(opened, { limitsDeliveries: session.get(QUEUE_TYPE) === "quorum" });
+}
 
 /** Whether the options show that the queue is a stream queue. Its real type is known only after connecting. */
 function isConfiguredAsStream({ arguments: declared, stream_offset, cursor_id, checkpoint_store }: Config): boolean {

@@ -29,6 +29,8 @@ type Start = string | { readonly "!": "long" | "timestamp"; readonly value: numb
 interface Range {
   readonly first: number;
   last: number;
+  /** The offsets below this one were delivered or reported as lost. */
+  checkedUntil?: number;
 }
 
 /** How long the broker may take to deliver an existing message, after it has responded to a later request. */
@@ -68,7 +70,7 @@ export const stream = cursorSource<Config, Client>({
 });
 
 async function findRange(context: Context, position: string | undefined): Promise<Range> {
-  const { config, target, log } = context;
+  const { config, target } = context;
   const last = await lastOffset(context);
   if (position !== undefined) {
     const first = Number(position) + 1;
@@ -78,8 +80,6 @@ async function findRange(context: Context, position: string | undefined): Promis
       const hint = "replace it with mqb checkpoint set, or delete it with mqb checkpoint reset";
       throw new MqbError("MQB_CHECKPOINT_INVALID", "config", message, { hint });
     }
-    const [oldest = 0] = await sample(context, "first", 1);
-    if (oldest > first) log.warn(`the retention of ${target} removed the unread offsets ${first} to ${oldest - 1}`);
     return { first, last };
   }
   const start = String(config.stream_offset);
@@ -190,6 +190,8 @@ class StreamReader implements CursorReader {
     this.channel!.ack(last, true);
     this.next = offsetOf(last) + 1;
     const offsets = deliveries.map(offsetOf);
+    // A reader without a position starts at whatever is the oldest message by then.
+    await this.reportRemoved(after === undefined && isFixedStart(config) ? offsets[0]! : from, offsets);
     return {
       batch: batchOf(
         deliveries.map((one) => toMessage(one, config.source_metadata || context.positions, config.keep_routing_key)),
@@ -209,6 +211,26 @@ class StreamReader implements CursorReader {
     const { channel } = this;
     this.channel = undefined;
     await channel?.close();
+  }
+
+  /**
+   * Reports the unread messages that retention has removed. The broker skips them silently. The positions that stream clients
+   * store leave gaps too, so a gap counts only if it precedes the oldest message.
+   */
+  private async reportRemoved(from: number, offsets: readonly number[]): Promise<void> {
+    const { context, range } = this;
+    let expected = Math.max(from, range.checkedUntil ?? 0);
+    let oldest: number | undefined;
+    for (const offset of offsets) {
+      if (offset > expected) oldest ??= (await sample(context, "first", 1))[0] ?? 0;
+      if (offset > expected && oldest !== undefined && oldest >= offset) {
+        const reason = `its retention removed the offsets ${expected} to ${offset - 1}`;
+        const hint = "raise x-max-age and x-max-length-bytes, so that the stream retains more than the longest backlog";
+        const error = errors.MESSAGES_LOST({ target: context.target, reason }, { hint });
+        context.reportDropped(String(expected), error, offset - expected);
+      }
+      range.checkedUntil = expected = Math.max(expected, offset + 1);
+    }
   }
 
   private async subscribe(from: number): Promise<void> {

@@ -119,7 +119,10 @@ export async function declareInput(context: Context): Promise<string> {
 
     const broker = Object.values(addressOf(config.url, 5672, 5671)).join("/");
     const source = `"${routingKey}" from exchange "${exchange}"`;
-    await claimSubscription(context, { holder: "queue", name: queue, broker, source, isNew });
+    if (await claimSubscription(context, { holder: "queue", name: queue, broker, source, isNew })) {
+      const reason = "the queue of an earlier run was deleted, with any messages that it had";
+      context.reportDropped("(unknown)", errors.MESSAGES_LOST({ target: context.target, reason }));
+    }
     await withChannel(client, (channel) => channel.bindQueue(queue, exchange, routingKey)).catch((cause: unknown) => {
       if (replyCode(cause) !== ACCESS_REFUSED) throw cause;
       const hint =

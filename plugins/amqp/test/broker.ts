@@ -14,6 +14,7 @@ import file from "@mqb/file";
 import standard from "@mqb/standard";
 import { type Address, CollectingPublisher, fakeContext, fakePlugin, recordingLogger } from "@mqb/testkit";
 import { expect, onTestFinished } from "vitest";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import plugin from "../src/index.ts";
 
 export const BROKER_URL = process.env["MQB_TEST_RABBITMQ_URL"] ?? "amqp://mqb:test-password@127.0.0.1:25672";
@@ -100,11 +101,11 @@ export async function openOutput(config: object) {
 }
 
 /** Creates a route that is stopped after the test. The endpoint `collect` writes to `sink`. */
-export function createRoute(config: object, baseDir?: string, run?: RouteRunOptions) {
+export function createRoute(config: object, baseDir = temporaryBaseDir(), run?: RouteRunOptions) {
   const sink = new CollectingPublisher();
   const log = recordingLogger();
   const registry = createRegistry([plugin, standard, file, fakePlugin({ collect: { publisher: sink } })]);
-  const bridge = createBridge({ registry, log, ...(baseDir && { baseDir }) });
+  const bridge = createBridge({ registry, log, baseDir });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
   const route: Route = bridge.route(
     "r",

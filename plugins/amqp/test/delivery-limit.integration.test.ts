@@ -64,7 +64,9 @@ describe("a quorum queue with a delivery limit of 2", () => {
     async (args) => {
       const queue = await createQueue({ ...QUORUM, ...args }, BODIES);
       for (let run = 0; run < 3; run++) {
-        const { route, sink } = createRoute({ input: amqp({ queue }), on_error: "fail" });
+        const { route, sink } = createRoute({ input: amqp({ queue }), on_error: "fail" }, undefined, {
+          letterFile: false,
+        });
         sink.failWhen(() => errors.REJECTED({ target }));
         await route.start();
         await route.done;

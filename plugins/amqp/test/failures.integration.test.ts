@@ -6,7 +6,7 @@ import { amqp, createQueue, createRoute, drain, takeBodies, temporaryName, withC
 const QUORUM = { "x-queue-type": "quorum" };
 const inspect = (queue: string) => withChannel((channel) => channel.queueDeclare(queue, { passive: true }));
 
-describe("a dropped message", () => {
+describe("a rejected message", () => {
   it.each([{}, QUORUM])("goes to the dead-letter exchange of its queue %j", async (type) => {
     const [dead, bound] = [await createQueue(), await createQueue()];
     const args = { ...type, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead };
@@ -20,12 +20,14 @@ describe("a dropped message", () => {
   });
 });
 
-describe("a route that fails in every run", () => {
+describe("a route without a letter file that fails in every run", () => {
   it("warns that it uses up the delivery limit of a quorum queue", async () => {
     const queue = await createQueue(QUORUM, ["a"]);
     const warnings = [];
     for (let run = 0; run < 2; run++) {
-      const { route, sink, log } = createRoute({ input: amqp({ queue }), on_error: "fail" });
+      const { route, sink, log } = createRoute({ input: amqp({ queue }), on_error: "fail" }, undefined, {
+        letterFile: false,
+      });
       sink.failWhen(() => errors.REJECTED({ target: "the sink" }));
       await route.start();
       await route.done;

@@ -82,6 +82,13 @@ describe("routing", () => {
     expect(sink.messages[0]?.text()).toBe("eu.1");
   });
 
+  it("a drain to a broadcast without subscribers leaves its messages at the source", async () => {
+    const queue = await createQueue({}, ["a"]);
+    const output = amqp({ queue: temporaryName(), subscribe_mode: true });
+    await expect(drain({ input: amqp({ queue }), output, reconnect_interval_ms: 10 })).rejects.toThrow("no subscriber");
+    await expect.poll(() => takeBodies(queue)).toEqual(["a"]);
+  });
+
   it("broadcasts to every subscriber", async () => {
     const config = { queue: temporaryName(), subscribe_mode: true };
     const { send } = await openOutput(config);

@@ -62,3 +62,36 @@ it.each([{ earlier: [] }, { earlier: ["old"] }])(
     expect(await drain({ input })).toEqual([]);
   },
 );
+
+it("counts the unread offsets that retention removed, once", async () => {
+  await using dir = await TempDir.create();
+  const queue = await createQueue({ ...STREAM, "x-stream-max-segment-size-bytes": 1000, "x-max-length-bytes": 3000 }, [
+    "read",
+  ]);
+  const input = amqp({
+    queue,
+    stream_offset: "first",
+    cursor_id: "c",
+    checkpoint_store: `file://${dir.file("c.json")}`,
+  });
+  const run = async () => {
+    const { route } = createRoute({ input, exit_on_empty: true });
+    await route.start();
+    return (await route.done).accounting;
+  };
+  expect(await run()).toMatchObject({ delivered: 1, dropped: 0 });
+
+  await withChannel(async (channel) => {
+    for (let n = 0; n < 20; n++) await channel.basicPublish("", queue, "x".repeat(1000));
+  });
+  await expect
+    .poll(async () => (await drain({ input: amqp({ queue, stream_offset: "first" }) })).length)
+    .toBeLessThan(10);
+
+  // The broker's own entries have offsets too, so the gap is larger than the number of messages in it.
+  const kept = await drain({ input: amqp({ queue, stream_offset: "first" }) });
+  const oldest = Number(kept[0]!.metadata.get("x-stream-offset"));
+  expect(oldest).toBeGreaterThan(20 - kept.length);
+  expect(await run()).toMatchObject({ delivered: kept.length, dropped: oldest - 1 });
+  expect(await run()).toMatchObject({ received: 0 });
+});

@@ -13,6 +13,7 @@ import {
   type TestTarget,
 } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
 
@@ -138,7 +139,7 @@ export function testBridge() {
   const sink = new CollectingPublisher();
   const log = recordingLogger();
   const registry = createRegistry([plugin, fakePlugin({ collect: { publisher: (): Publisher => sink } })]);
-  const bridge = createBridge({ registry, log });
+  const bridge = createBridge({ registry, log, baseDir: temporaryBaseDir() });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
   const route = (aws: object, options: object = {}, run?: RouteRunOptions): Route =>
     bridge.route(

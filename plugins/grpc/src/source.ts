@@ -127,9 +127,11 @@ export async function callMethod(context: Context, inbox: Inbox<Received>): Prom
     accounting.receive(1);
     unsettled += 1;
     const failure = { message, error, attempts: 1, location: `response ${index}` };
-    const [letter] = (await context.deadLetters?.write("input", [failure], context.signal)) ?? [];
+    const verdict = accounting.decide(message.id, error, undefined, context.hasDeadLetter);
+    const letters = verdict.message === "dead_letter" || verdict.isSaved ? context.deadLetters : undefined;
+    const [letter] = (await letters?.write("input", [failure], context.signal)) ?? [];
 
-    if (letter?.type === "dead_lettered") accounting.settle("deadLettered", 1);
+    if (letter?.type === "dead_lettered" && verdict.route === "continue") accounting.settle("deadLettered", 1);
     else accounting.reject(1, message.id, letter?.type === "failed" ? letter.error : error);
     unsettled -= 1;
     reportEnd();

@@ -72,12 +72,12 @@ const options = z.strictObject({
   }),
   fire_and_forget: field(z.boolean(), false, {
     description:
-      "Respond with 202 as soon as a request is received, instead of after its message is delivered. The client then does not retry, so the message is lost if mqb crashes or the route fails.",
+      "Respond with 202 as soon as a request is received, instead of after its message is delivered. The client then does not retry, so the message is lost if mqb crashes.",
     ...input,
   }),
   ignore_probes: field(z.boolean(), false, {
     description:
-      "Respond to GET, HEAD and OPTIONS requests, such as health checks, with 200 instead of turning them into messages. It is turned on automatically unless you set `method` or the target replies, as a proxy does, except in mq-bridge syntax.",
+      "Respond to GET, HEAD and OPTIONS requests, such as health checks, with 200 instead of turning them into messages, or with 405 if they have a query or a body. It is turned on automatically unless you set `method` or the target replies, as a proxy does, except in mq-bridge syntax.",
     ...input,
   }),
   decode_forms: field(z.boolean(), false, {

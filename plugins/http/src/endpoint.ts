@@ -1,4 +1,4 @@
-import { type ControlKey, defineEndpoint, type InputCapabilities, type OutputCapabilities } from "@mqb/sdk";
+import { type ControlKey, defineEndpoint, hasTokens, type InputCapabilities, type OutputCapabilities } from "@mqb/sdk";
 import { httpAddressOf } from "@mqb/sdk/commands";
 import { checkHttp } from "./check.ts";
 import { type HttpConfig, httpSchema } from "./config.ts";
@@ -17,6 +17,9 @@ export const http = defineEndpoint<HttpConfig>({
     identity: ({ url }) => httpAddressOf(url),
     copy,
     traits,
+    // These methods change the resource that the message names.
+    replayEffect: ({ method, url }) =>
+      /^(?:PUT|PATCH|DELETE)$/i.test(method ?? "") && hasTokens(url) ? "overwrites" : undefined,
     examples: [
       {
         description: "Download a file; see `mqb describe download`",

@@ -1,9 +1,10 @@
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import { connect as connectH2 } from "node:http2";
 import { connect } from "node:net";
 import { gunzipSync } from "node:zlib";
 import { Message } from "@mqb/core/plugin";
-import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
+import { CollectingPublisher, fakePlugin, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { forever, listening, sendRequest, source } from "./support.ts";
 
@@ -51,13 +52,13 @@ describe("a source that is closed", () => {
     await expect(end.receive(1, forever())).rejects.toMatchObject({ code: "MQB_CLOSED" });
   });
 
-  it("logs lost requests that were acknowledged with 202", async () => {
+  it("counts the unread requests that were acknowledged with 202", async () => {
     await using opened = await source({ fire_and_forget: true });
     const one = await client(opened.port, `${head}ab`);
     await expect.poll(() => opened.end.status!().pending).toBe(1);
     await opened.end.close();
     expect(await one.closed).toMatch(/^HTTP\/1.1 202 /);
-    expect(opened.log.text()).toContain("1 request(s) that were acknowledged with 202 are lost");
+    expect(opened.context.accounting.get("dropped")).toBe(1);
   });
 
   it("finishes a committed compressed response", async () => {
@@ -97,4 +98,39 @@ describe("a source that is closed", () => {
     expect((await pending).status).toBe(202);
     expect((await stopping).outcome).toBe("stopped");
   });
+});
+
+it("a route that stops delivers the requests that got 202, and rejects new ones", async () => {
+  const publisher = new CollectingPublisher();
+  publisher.stall();
+  await using server = await listening(
+    { fire_and_forget: true },
+    { sink: {} },
+    { plugins: [fakePlugin({ sink: { publisher } })] },
+  );
+  const bodies = Array.from({ length: 30 }, (_, n) => `${n}`);
+  for (const body of bodies) expect((await sendRequest(server.url, { body })).status).toBe(202);
+  expect(server.route.status().input?.pending).toBeGreaterThan(0);
+
+  const stopping = server.route.stop({ graceMs: 60_000 });
+  expect((await sendRequest(server.url, { body: "late" })).status).toBe(503);
+  publisher.release();
+  await stopping;
+  expect(publisher.messages.map((message) => message.text())).toEqual(bodies);
+});
+
+it("a route that stops while its target hangs saves every request that got 202", async () => {
+  await using dir = await TempDir.create();
+  const publisher = new CollectingPublisher();
+  publisher.stall();
+  const options = { plugins: [fakePlugin({ sink: { publisher } })], baseDir: dir.path };
+  await using server = await listening({ fire_and_forget: true }, { sink: {} }, options);
+  const bodies = Array.from({ length: 30 }, (_, n) => `request ${n}`);
+  for (const body of bodies) expect((await sendRequest(server.url, { body })).status).toBe(202);
+  expect(server.route.status().input?.pending).toBeGreaterThan(0);
+
+  const { accounting } = await server.route.stop({ graceMs: 50 });
+  const lines = (await readFile(dir.file(".mqb/mqb-route-r/dead-letters.jsonl"), "utf8")).trim().split("\n");
+  expect(lines.map((line) => JSON.parse(line).payload).sort()).toEqual(bodies.toSorted());
+  expect(accounting).toMatchObject({ received: 30, dropped: 0 });
 });

@@ -11,6 +11,7 @@ import {
   texts,
 } from "@mqb/testkit";
 import { expect, it } from "vitest";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import plugin from "../src/index.ts";
 import { rewriteUri } from "../src/rewrite-uri.ts";
 import { forever, sink, stubServer } from "./support.ts";
@@ -23,7 +24,7 @@ async function start(count: number, output: object, redelivery: "durable" | "non
   const consumer = new ScriptedConsumer().push(messageBatch(count)).pushEnd();
   const dead = new CollectingPublisher();
   const fakes = fakePlugin({ source: { consumer, input: { redelivery } }, dead: { publisher: dead } });
-  const bridge = createBridge({ registry: createRegistry([plugin, standard, fakes]) });
+  const bridge = createBridge({ registry: createRegistry([plugin, standard, fakes]), baseDir: temporaryBaseDir() });
   const config: object = { input: { source: {} }, output, concurrency: 4 };
   const route = bridge.route("r", config);
   await route.start();

@@ -14,6 +14,7 @@ import type { Clock, Consumer, EndpointDefinition, Plugin, Publisher } from "@mq
 import { systemClock } from "@mqb/core/plugin";
 import standard from "@mqb/standard";
 import { type FakeContext, fakeContext, type RecordingLogger, recordingLogger } from "@mqb/testkit";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import { httpSchema } from "../src/config.ts";
 import plugin, { type HttpOptions, http } from "../src/index.ts";
 
@@ -36,11 +37,13 @@ export async function listening(
     readonly middlewares?: readonly unknown[];
     readonly route?: object;
     readonly clock?: Clock;
+    readonly baseDir?: string;
   } = {},
 ): Promise<Listening> {
   const log = recordingLogger();
   const registry = createRegistry([plugin, standard, ...(options.plugins ?? [])]);
-  const bridge = createBridge({ registry, log, clock: options.clock ?? systemClock });
+  const { clock = systemClock, baseDir = temporaryBaseDir() } = options;
+  const bridge = createBridge({ registry, log, clock, baseDir });
   const middlewares = options.middlewares ? { middlewares: options.middlewares } : {};
   const config = {
     startup_timeout_ms: 60_000,

@@ -209,6 +209,20 @@ describe("a sender", () => {
   });
 });
 
+it.each([
+  ["GET", "/", {}, 200],
+  ["HEAD", "/", { headers: { "content-length": "0" } }, 200],
+  ["OPTIONS", "/?token=t", { headers: { "access-control-request-method": "POST" } }, 200],
+  ["GET", "/?device=7&temp=21.5", {}, 405],
+  ["HEAD", "/?device=7", {}, 405],
+  ["GET", "/", { headers: { "content-length": "2" }, body: "{}" }, 405],
+])("ignore_probes responds to %s %s with %j with %i", async (method, path, request, status) => {
+  const publisher = new CollectingPublisher();
+  await using server = await listenInto(publisher, { ignore_probes: true });
+  expect((await sendRequest(server.url + path, { method, ...request })).status).toBe(status);
+  expect(publisher.messages).toEqual([]);
+});
+
 describe("decode_forms", () => {
   it("converts a multipart form with a file", async () => {
     const publisher = new CollectingPublisher();

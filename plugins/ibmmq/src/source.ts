@@ -54,9 +54,8 @@ export const source = pollSource<Config, Client, Item>({
       context.log.warn(`the depth of ${target} cannot be inquired, so the drain ends only when the queue is empty`);
     const removes = !config.topic && !browses;
     if (removes && (await client.call("backoutQueue")) === undefined && session.first(WARNED_ABOUT_BACKOUT)) {
-      const remedy = config.disable_status_inq ? "remove disable_status_inq" : "grant the inq authority";
-      const hint = `${remedy}, or set dead_letter on the route`;
-      context.log.warn(`the backout queue of ${target} cannot be inquired, so dropped messages are deleted`, { hint });
+      const hint = config.disable_status_inq ? "remove disable_status_inq" : "grant the inq authority";
+      context.log.warn(`the backout queue of ${target} cannot be inquired, so it gets no rejected messages`, { hint });
     }
 
     let openUnits = 0;

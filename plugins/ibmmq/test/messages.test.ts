@@ -107,7 +107,7 @@ it("works without the authority to inquire", async () => {
   expect(publisher.status!()).not.toHaveProperty("capacity");
 
   const { receive, log } = await openSource(plugin, { queue: name });
-  expect(log.text()).toContain("cannot be inquired, so dropped messages are deleted");
+  expect(log.text()).toContain("cannot be inquired, so it gets no rejected messages");
   await (await receive()).commit();
   expect(queue.messages).toEqual([]);
 });

@@ -149,13 +149,13 @@ export const kafkaSchema = z
     group_id: text.meta({
       "x-mqb-side": "input",
       description:
-        "The consumer group, whose consumers share the partitions and resume at its committed offsets. A route uses `mqb-route-NAME` by default. `mqb copy` without `--resume`, and mq-bridge syntax, have no default group: they read every partition and commit nothing.",
+        "The consumer group, whose consumers share the partitions and resume at its committed offsets. A route uses `mqb-route-NAME` by default. `mqb copy` without `--resume` has no default group, and commits nothing. In mq-bridge syntax, each process without one reads every partition, and resumes through a generated group that it keeps under `.mqb/`.",
       examples: ["billing"],
     }),
     start_from: startPosition.nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Where to start reading a partition that has no committed offset. Write `earliest`, `latest`, an ISO 8601 time, milliseconds since the epoch, or an age such as `1h` (not in mq-bridge syntax). Without a group, `-5` starts at the newest five records of the whole topic. Default: `earliest`, but `latest` in mq-bridge syntax without `group_id` or `--drain`.",
+        "Where to start reading a partition that has no committed offset. Write `earliest`, `latest`, an ISO 8601 time, milliseconds since the epoch, or an age such as `1h` (not in mq-bridge syntax). Without a group, `-5` starts at the newest five records of the whole topic. Default: `earliest`, but in mq-bridge syntax without `group_id` or `--drain`, the end of the topic at the first start. If you set it without a group, it applies at every start.",
       examples: ["2026-01-31T12:00:00Z", -5],
     }),
     until: endTime.nullish().meta({

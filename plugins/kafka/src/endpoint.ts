@@ -20,6 +20,7 @@ import { producerOptions } from "./options/producer.ts";
 import { probeKafka } from "./probe.ts";
 import { openPublisher } from "./sink/open.ts";
 import { openConsumer } from "./source/open.ts";
+import { storesGroup } from "./source/stored-group.ts";
 import { offerSourceTopics } from "./source-topics.ts";
 import { RECORD, SOURCE } from "./wire/names.ts";
 
@@ -52,8 +53,8 @@ export const kafka = defineEndpoint<KafkaConfig>({
     },
   },
   input: {
-    capabilities: (config): Partial<InputCapabilities> => ({
-      // A subscriber redelivers after a nack or reconnect, but not after a crash.
+    capabilities: (config, context): Partial<InputCapabilities> => ({
+      // A subscriber redelivers after a nack or reconnect, but after a crash only if its folder is writable and lasts.
       redelivery: commits(config) ? "durable" : "in-process",
       orderedCommit: true,
       replies: commits(config),
@@ -65,7 +66,7 @@ export const kafka = defineEndpoint<KafkaConfig>({
       orderKeys: [RECORD.key, RECORD.keyBase64],
       system: { name: "kafka" },
       bounded: true,
-      advances: commits(config),
+      advances: commits(config) || storesGroup(config, context),
       ...(config.key_field != null && { changes: true, forwardsChanges: true }),
     }),
     hints(config) {

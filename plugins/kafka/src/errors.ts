@@ -63,6 +63,17 @@ export const kafkaErrors = defineErrors("MQB_KAFKA", {
     message: (p) => `offset ${p.offset} of partition ${p.partition} of "${p.topic}" is out of range`,
     hint: 'add ["auto.offset.reset", "earliest"] to consumer_options to continue at the oldest message',
   }),
+  GAP: errorRow<TopicParams & { partition: number; offset: number; next: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `Kafka has lost records of partition ${p.partition} of "${p.topic}": offset ${p.offset} is out of range, so reading continues at ${p.next}`,
+    hint: "retain records for longer than the longest outage, and keep unclean leader election off",
+  }),
+  REPLY_LOST: errorRow<TopicParams & { reason: string }>({
+    kind: "permanent",
+    message: (p) => `a reply to "${p.topic}" cannot be delivered: ${p.reason}`,
+    hint: "check the requester's reply_to, and that the topic accepts the reply",
+  }),
   NO_OFFSET: errorRow<TopicParams & { partition: number; group: string }>({
     kind: "config",
     message: (p) => `the group "${p.group}" has no offset for partition ${p.partition} of "${p.topic}"`,

@@ -35,7 +35,7 @@ async function topicOf(messages: readonly string[], config: Record<string, strin
   return topic;
 }
 
-async function drain(topic: string): Promise<string[]> {
+async function drain(topic: string, gaps = 0): Promise<string[]> {
   const sink = new CollectingPublisher();
   const registry = createRegistry([plugin, fakePlugin({ sink: { publisher: () => sink } })]);
   const input = { kafka: { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS } };
@@ -48,6 +48,7 @@ async function drain(topic: string): Promise<string[]> {
   await route.start();
   const { outcome, error } = await route.done;
   expect(outcome, describeError(error)).toBe("completed");
+  expect(route.status().accounting.dropped).toBe(gaps);
   return sink.messages.map((message) => message.text());
 }
 
@@ -143,9 +144,9 @@ await withKafka(() => {
         { value: "b", headers: to(freshName("nowhere")) },
         { value: "c" },
       ]);
-      const log = recordingLogger();
+      const drops: string[] = [];
       const input = { url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS };
-      const consumer = await openInput(input, { log });
+      const consumer = await openInput(input, { reportDropped: (_, error) => void drops.push(describeError(error)) });
       for (let count = 0; count < 3; ) {
         const delivery = await consumer.receive(3, signal());
         count += delivery.batch.length;
@@ -155,7 +156,7 @@ await withKafka(() => {
       const [response] = await readAll(replies);
       expect(response!.message.value!.toString()).toBe("re a");
       expect(headerPairs(response!.message.headers)).toEqual([["correlation_id", `c-${replies}`]]);
-      expect(log.entries.some(({ level, message }) => level === "warn" && /nowhere/.test(message))).toBe(true);
+      expect(drops).toEqual([expect.stringMatching(/a reply to ".*nowhere.*" cannot be delivered/)]);
       const [offsets] = await withAdmin((admin) => admin.fetchOffsets({ groupId: topic }));
       expect(offsets!.partitions[0]!.offset).toBe("3");
     });
@@ -194,14 +195,18 @@ await withKafka(() => {
       expect(await drain(await topicOf([]))).toEqual([]);
     });
 
-    it("continues at the oldest record when its offset is out of range", LONG, async () => {
+    it.each([
+      ["3", ["d"]],
+      ["4", []],
+    ])("reports once that the records before %s are gone, and continues", LONG, async (offset, remaining) => {
       const topic = await topicOf(["a", "b", "c", "d"]);
       await receiveAll({ url: KAFKA_URL, topic, group_id: topic, consumer_options: FAST_OPTIONS }, 1);
       await withAdmin(async (admin) => {
         await admin.fetchTopicOffsets(topic);
-        await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: "3" }] });
+        await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset }] });
       });
-      expect(await drain(topic)).toEqual(["d"]);
+      expect(await drain(topic, 1)).toEqual(remaining);
+      expect(await drain(topic)).toEqual([]);
     });
 
     it("continues at the oldest record when its offset is past the end of the log", LONG, async () => {
@@ -210,7 +215,7 @@ await withKafka(() => {
         admin.setOffsets({ groupId: topic, topic, partitions: [{ partition: 0, offset: "5" }] }),
       );
 
-      expect(await drain(topic)).toEqual(["a", "b"]);
+      expect(await drain(topic, 1)).toEqual(["a", "b"]);
       expect(await committedTotal(topic)).toBe(2);
     });
 

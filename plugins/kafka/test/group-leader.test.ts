@@ -34,6 +34,7 @@ it("assigns the topics of all members, and keeps the previous count of a topic t
   const membership = new Membership(client, {
     subscription: { topics: ["mine"], refresh: async () => {} },
     groupId: "g",
+    isSubscriber: false,
     options: consumerOptions(null).options,
     session: new Session(),
     signal: new AbortController().signal,

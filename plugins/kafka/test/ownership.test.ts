@@ -40,6 +40,7 @@ async function busyMember(heartbeat: number | undefined) {
     ownership: { release: record("release"), lose: record("lose"), resume: record("resume") },
     membership: new Membership(client, {
       ...settings,
+      isSubscriber: false,
       signal,
       subscription: { topics: ["t"], async refresh() {} },
       session: new Session(),

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { Message, systemClock } from "@mqb/core/plugin";
+import { Message, silentLogger, systemClock } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import type { KafkaClient } from "../src/client/client.ts";
 import { Replier } from "../src/source/replies.ts";
@@ -36,9 +36,9 @@ function brokerOf(code = 0) {
     broker: async () => broker,
     anyBroker: async () => broker,
   } as unknown as KafkaClient;
-  const warnings: string[] = [];
-  const log = { debug() {}, info() {}, warn: (text: string) => warnings.push(text), error() {} };
-  return { stored, rejected, warnings, replier: new Replier(client, log as never) };
+  const dropped: string[] = [];
+  const reportDropped = (_id: string, error: unknown) => void dropped.push((error as Error).message);
+  return { stored, rejected, dropped, replier: new Replier(client, { log: silentLogger, reportDropped }) };
 }
 
 const responses = (count: number, to: string, size: number) =>
@@ -53,31 +53,31 @@ const responses = (count: number, to: string, size: number) =>
 
 describe("replies", () => {
   it("are split into record batches within the broker's limit", async () => {
-    const { replier, stored, rejected, warnings } = brokerOf();
+    const { replier, stored, rejected, dropped } = brokerOf();
     await replier.send(responses(100, "answer", 30_000));
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(100);
     expect(Math.max(...rejected)).toBeLessThanOrEqual(1_000_000);
-    expect(warnings).toEqual([]);
+    expect(dropped).toEqual([]);
   });
 
-  it("are skipped with a warning if they are too large", async () => {
-    const { replier, stored, warnings } = brokerOf();
+  it("are counted as dropped if they are too large", async () => {
+    const { replier, stored, dropped } = brokerOf();
     await replier.send([...responses(1, "answer", 400_000), ...responses(3, "answer", 10)]);
     expect(stored.reduce((sum, count) => sum + count, 0)).toBe(3);
-    expect(warnings).toEqual([expect.stringMatching(/^1 replies to "answer" .*MESSAGE_TOO_LARGE/)]);
+    expect(dropped).toEqual([expect.stringMatching(/^a reply to "answer" .*MESSAGE_TOO_LARGE/)]);
   });
 
   it.each(["r".repeat(40_000), "a/b", ".."])("are skipped if the topic name is invalid", async (name) => {
-    const { replier, stored, warnings } = brokerOf();
+    const { replier, stored, dropped } = brokerOf();
     await replier.send(responses(2, name, 10));
     expect(stored).toEqual([]);
-    expect(warnings).toEqual([expect.stringContaining("2 replies")]);
-    expect(warnings[0]!.length).toBeLessThan(250);
+    expect(dropped).toEqual(Array(2).fill(expect.stringContaining("the topic name is invalid")));
+    expect(dropped[0]!.length).toBeLessThan(250);
   });
 
   it("are skipped if the broker rejects them permanently", async () => {
-    const { replier, warnings } = brokerOf(17);
+    const { replier, dropped } = brokerOf(17);
     await replier.send(responses(2, "answer", 10));
-    expect(warnings).toEqual([expect.stringContaining("INVALID_TOPIC")]);
+    expect(dropped).toEqual(Array(2).fill(expect.stringContaining("INVALID_TOPIC")));
   });
 });

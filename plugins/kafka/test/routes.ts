@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type BridgeOptions, createBridge, createRegistry, type Route } from "@mqb/core";
 import { describeError, type Message } from "@mqb/core/plugin";
 import file from "@mqb/file";
@@ -25,12 +28,16 @@ export async function topicWith(records: readonly KafkaRecord[], config: Partial
 export async function startRoute(
   config: object,
   sink: CollectingPublisher = new CollectingPublisher(),
-  options: Pick<BridgeOptions, "log"> = {},
+  options: Pick<BridgeOptions, "log" | "baseDir"> = {},
 ): Promise<Route> {
   const registry = createRegistry([plugin, file, standard, fakePlugin({ sink: { publisher: () => sink } })]);
   const defaults = { startup_timeout_ms: 30_000, reconnect_interval_ms: 100, output: { sink: {} } };
-  const route = createBridge({ registry, ...options }).route("r", { ...defaults, ...config } as never);
-  onTestFinished(async () => void (await route.stop()), 60_000);
+  const baseDir = mkdtempSync(join(tmpdir(), "mqb-kafka-"));
+  const route = createBridge({ registry, baseDir, ...options }).route("r", { ...defaults, ...config } as never);
+  onTestFinished(async () => {
+    await route.stop();
+    rmSync(baseDir, { recursive: true, force: true });
+  }, 60_000);
   await route.start();
   return route;
 }

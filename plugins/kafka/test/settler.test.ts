@@ -13,7 +13,8 @@ function deliver() {
   const committed = [0, 0];
   const settler = new Settler({
     client: { clock: systemClock } as KafkaClient,
-    context: { log: silentLogger },
+    context: { log: silentLogger, reportDropped() {} },
+    commitsOffsets: true,
     assigned: new AssignedPartitions(),
     commits: { add: ({ number, settled }) => (committed[number] = settled), hold() {}, resume() {}, async flush() {} },
     subscriberPositions: undefined,

@@ -34,6 +34,7 @@ const PING_WAIT_INTERVALS = 10;
 /** The largest packet with its fixed header. */
 const MAX_FRAME_BYTES = MAX_PACKET_BYTES + 5;
 const NOT_AUTHORIZED = 0x87;
+const NO_MATCHING_SUBSCRIBERS = 0x10;
 
 /** A message to publish. */
 export interface Publication extends Content {
@@ -67,6 +68,8 @@ export class Client {
   private inFlight = 0;
   /** The ids of the QoS 2 messages for which PUBREC was sent, but not yet PUBCOMP. */
   private readonly unreleased = new Set<number | undefined>();
+  /** The ids of publications that matched no subscription. MQTT.js does not pass that reason code to their callbacks. */
+  private readonly unmatched = new Set<number | undefined>();
   private onMessage: ((packet: IPublishPacket) => void) | undefined;
   private paused = false;
   private pingsSent = 0;
@@ -177,6 +180,10 @@ export class Client {
         resolve(packet);
       });
       mqtt.on("error", fail);
+      mqtt.on("packetreceive", (packet) => {
+        const isAck = packet.cmd === "puback" || packet.cmd === "pubrec";
+        if (isAck && packet.reasonCode === NO_MATCHING_SUBSCRIBERS) this.unmatched.add(packet.messageId);
+      });
       mqtt.on("disconnect", ({ reasonCode: code = 0 }) => {
         const reason = (ReasonCodes as Record<number, string>)[code] || `reason code ${code}`;
         fail(Object.assign(new Error(`the broker disconnected: ${reason}`), { code }));
@@ -293,8 +300,15 @@ export class Client {
     blocked?.();
   }
 
-  /** Publishes in order and returns the broker's response to each. Stops at the first failure of the environment. */
-  async publish(publications: readonly Publication[], signal?: AbortSignal): Promise<Outcome[]> {
+  /**
+   * Publishes in order and returns the broker's response to each. Stops at the first failure of the environment.
+   * @param unreceived Returns the outcome of a message that the broker has neither retained nor given to a subscriber.
+   */
+  async publish(
+    publications: readonly Publication[],
+    signal?: AbortSignal,
+    unreceived = (): Outcome => ACCEPTED,
+  ): Promise<Outcome[]> {
     const outcomes = new Array<Outcome>(publications.length);
     let failure: MqbError | undefined;
     let unconfirmed = 0;
@@ -306,10 +320,12 @@ export class Client {
       }
       this.inFlight++;
       unconfirmed++;
-      this.mqtt.publish(topic, payload, properties ? { qos, retain, properties } : { qos, retain }, (cause) => {
+      this.mqtt.publish(topic, payload, properties ? { qos, retain, properties } : { qos, retain }, (cause, packet) => {
         const error = cause ? classifyPublish(cause, this.context.target, dynamicTopic) : undefined;
         if (error?.kind !== "permanent") failure ??= error;
-        outcomes[index] = error ? failed(error) : ACCEPTED;
+        const isDiscarded = this.unmatched.delete(packet?.messageId) && !retain;
+        if (error) outcomes[index] = failed(error);
+        else outcomes[index] = isDiscarded ? unreceived() : ACCEPTED;
         this.inFlight--;
         unconfirmed--;
         this.confirmed.notify();

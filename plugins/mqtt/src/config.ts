@@ -47,7 +47,7 @@ const options = z.strictObject({
   }),
   keep_subscription: z.boolean().nullish().meta({
     description:
-      "Stay in a shared subscription after a stop, so that the broker queues this replica's share until it returns with the same client id. Default: `false`, except in a drain or a copy.",
+      "Stay in a shared subscription after a stop, so that the broker queues this replica's share until it returns with the same client id. With `false` it leaves, and the broker discards messages while no replica runs. Required with `$share/`, except with QoS 0 or `clean_session`; a drain or a copy stays by default.",
     "x-mqb-side": "input",
   }),
   protocol: field(z.enum(["v5", "v3"]), "v5", { description: "MQTT 5 or MQTT 3.1.1." }),
@@ -63,7 +63,7 @@ const options = z.strictObject({
   }),
   session_expiry_interval: integer(0, MAX_SESSION_EXPIRY).nullish().meta({
     description:
-      "MQTT 5: seconds for which the broker keeps the session and its messages after a disconnect. Default: 3600, or 0 with `clean_session`.",
+      "MQTT 5: seconds for which the broker keeps the session and its messages after a disconnect. Default: the session of an input never expires; 3600 with `keep_subscription: false` or QoS 0, and 0 with `clean_session`.",
   }),
   keep_alive_seconds: field(integer(0, MAX_UINT16), 20, { description: "The ping interval; 0 disables pings." }),
   queue_capacity: field(integer(1), 100, {
@@ -89,6 +89,11 @@ const options = z.strictObject({
   retain: field(z.union([z.boolean(), z.literal("preserve")]), false, {
     description:
       "Publish retained messages. `preserve` copies the flag of a message from an MQTT input, also one that was saved with `source_metadata` and returns to its saved topic.",
+    "x-mqb-side": "output",
+  }),
+  require_subscriber: z.boolean().nullish().meta({
+    description:
+      "Fail a message that is not retained and that no subscriber receives, instead of discarding it. Only MQTT 5 with QoS 1 or 2 can report that. Default: `true` in a drain or a copy that ends.",
     "x-mqb-side": "output",
   }),
   prevent_loops: field(z.boolean(), true, {
@@ -210,6 +215,12 @@ export function check(config: Config, context: CheckContext): Diagnostic[] {
     const message = "preserve_expiration has no effect with MQTT 3.1.1";
     report.noEffect("preserve_expiration", message, "remove it, or use protocol: v5");
   }
+  if (config.require_subscriber && (config.protocol === "v3" || config.qos === 0))
+    report.error(
+      "require_subscriber",
+      "require_subscriber needs MQTT 5 and QoS 1 or 2",
+      "remove protocol: v3 and qos: 0",
+    );
   checkProperties(config, report);
   return report.all;
 }
@@ -222,12 +233,13 @@ function checkSharing(config: Config, context: CheckContext, report: Diagnostics
   }
   if (!isMember || isJob(context)) return;
 
-  if (config.keep_subscription == null) {
+  // Each value loses messages in some deployment. With QoS 0, the broker queues nothing either way.
+  if (config.keep_subscription == null && config.qos !== 0) {
     const message =
-      "a replica that stops leaves the shared subscription, so the broker discards messages while no replica runs";
+      "a shared subscription needs keep_subscription, which decides where messages go while a replica is stopped";
     const hint =
       "set keep_subscription: true if every replica returns with the same client id, as a single one does, or false if another one always runs";
-    report.warning("topic", message, hint);
+    report.error("keep_subscription", message, hint);
   }
   if (derivesReplicaId(config, context)) {
     const message =

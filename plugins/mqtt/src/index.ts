@@ -88,6 +88,7 @@ const { endpoints, schemes } = defineConnector<Config, Client>({
     traits,
     examples,
     resume,
+    replayEffect: ({ retain }) => (retain ? "overwrites" : undefined),
   },
   nameField: "topic",
   messaging: ({ topic }) => ({ destination: topic }),

@@ -3,9 +3,18 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { hostname } from "node:os";
 import type { ConnectContext } from "@mqb/sdk";
-import { COPY_ROUTE, type Config, derivesReplicaId, MAX_SESSION_EXPIRY, qosOf, topicOf } from "./config.ts";
+import {
+  COPY_ROUTE,
+  type Config,
+  derivesReplicaId,
+  leavesSubscription,
+  MAX_SESSION_EXPIRY,
+  qosOf,
+  topicOf,
+} from "./config.ts";
 
-const DEFAULT_EXPIRY_SECONDS = 3600;
+/** For a session that may be abandoned, or that queues nothing. */
+const SHORT_EXPIRY_SECONDS = 3600;
 /** Keeps a derived id within the 128 characters that hosted brokers allow. */
 const MAX_HOST_LENGTH = 40;
 
@@ -22,11 +31,14 @@ export interface Session {
 export async function openSession(config: Config, context: ConnectContext): Promise<Session> {
   const { client_id: configuredId, session_expiry_interval: configuredExpiry } = config;
   const release = (): void => {};
+  // An expired session takes its queued messages with it, so one that waits for its route never expires.
+  const waitsForRoute = context.side === "input" && config.qos !== 0 && !leavesSubscription(config, context);
+  const defaultExpiry = waitsForRoute ? MAX_SESSION_EXPIRY : SHORT_EXPIRY_SECONDS;
 
   if (derivesReplicaId(config, context)) {
     // A short route's session never expires, but that of a killed replica would then take its share permanently.
     const mayBeAbandoned = configuredId != null && configuredExpiry === MAX_SESSION_EXPIRY && !config.keep_subscription;
-    const expirySeconds = (mayBeAbandoned ? undefined : configuredExpiry) ?? DEFAULT_EXPIRY_SECONDS;
+    const expirySeconds = (mayBeAbandoned ? undefined : configuredExpiry) ?? defaultExpiry;
     return { ...(await claimReplicaId(config, context)), clean: false, expirySeconds };
   }
 
@@ -39,7 +51,7 @@ export async function openSession(config: Config, context: ConnectContext): Prom
   // A resumed session remembers unfinished QoS 2 packet ids, and the broker would discard a new message that reuses one.
   const clean = config.clean_session || (context.side === "output" && qosOf(config) === 2);
   const clientId = configuredId ?? (clean ? `mq-bridge-${randomUUID()}` : inputId(config, context));
-  return { clientId, clean, expirySeconds: configuredExpiry ?? (clean ? 0 : DEFAULT_EXPIRY_SECONDS), release };
+  return { clientId, clean, expirySeconds: configuredExpiry ?? (clean ? 0 : defaultExpiry), release };
 }
 
 function routeId({ route }: ConnectContext): string {

@@ -1,4 +1,5 @@
 import {
+  ACCEPTED,
   batchSink,
   type ConnectorContext,
   Destination,
@@ -9,8 +10,9 @@ import {
   messageEditor,
   MessageOption,
   type Outcome,
+  requireSubscriber,
+  sessionKey,
 } from "@mqb/sdk";
-import type { Packet } from "mqtt";
 import type { Client, Publication } from "./client.ts";
 import { type Config, isBridge, qosOf, topicOf } from "./config.ts";
 import { Encoder, HOPS_PROPERTY, PROPERTY_OPTIONS, packetSize, TOPIC, wasRetained } from "./convert.ts";
@@ -22,7 +24,7 @@ type Context = ConnectorContext<Config, Client>;
 /** A message to publish, with its trail if it is forwarded from an MQTT input. */
 type Outgoing = { readonly publication: Publication; readonly trail: string | undefined } | typeof ECHO;
 
-const NO_MATCHING_SUBSCRIBERS = 0x10;
+const WARNED = sessionKey("mqtt topic without subscribers");
 
 export const sink = batchSink<Config, Client, Outgoing>({
   capabilities: (config) => ({
@@ -30,19 +32,19 @@ export const sink = batchSink<Config, Client, Outgoing>({
     keepsOrder: config.retain ? "replaces retained messages" : undefined,
   }),
   open(context) {
-    const { client, config, log, target } = context;
+    const { client, config, log, session, target } = context;
     const destination = destinationOf(context);
     const encoder = new Encoder(context);
     const payloads = config.payload == null ? undefined : new MessageOption("payload", config.payload, context);
     // A dead letter is expected to return to its topic.
     const trails = config.prevent_loops && !context.storesDeadLetters ? new TrailWriter(context) : undefined;
 
-    const warnIfUnrouted = (packet: Packet): void => {
-      if (!("reasonCode" in packet) || packet.reasonCode !== NO_MATCHING_SUBSCRIBERS) return;
-      client.mqtt.off("packetreceive", warnIfUnrouted);
-      log.warn(`${target} has no subscribers; the broker discards such messages unless they are retained`);
+    const failure = requireSubscriber(context, destination.constant === undefined);
+    const unreceived = (): Outcome => {
+      if (!failure && session.first(WARNED))
+        log.warn(`${target} has no subscribers; the broker discards such messages unless they are retained`);
+      return failure ?? ACCEPTED;
     };
-    let warnsIfUnrouted = false;
 
     return {
       edit: messageEditor(context, PROPERTY_OPTIONS),
@@ -55,15 +57,13 @@ export const sink = batchSink<Config, Client, Outgoing>({
         const trail = trails?.next(message, topic);
         if (trail === ECHO) return ECHO;
         const retain = config.retain === "preserve" ? wasRetained(message.metadata, config) : config.retain;
-        if (!retain && !warnsIfUnrouted) client.mqtt.on("packetreceive", warnIfUnrouted);
-        warnsIfUnrouted ||= !retain;
         const dynamicTopic = destination.constant === undefined;
         let { payload, properties } = encoder.encode(message);
         if (trail !== undefined && config.protocol === "v5")
           properties = { ...properties, userProperties: { ...properties?.userProperties, [HOPS_PROPERTY]: trail } };
         return { publication: { payload, properties, topic, qos: qosOf(config), retain, dynamicTopic }, trail };
       },
-      write: (records, signal) => publish(records, client, trails, signal),
+      write: (records, signal) => publish(records, client, trails, signal, unreceived),
       capacity: client.window,
       details: () => ({ client_id: client.mqtt.options.clientId }),
     };
@@ -75,6 +75,7 @@ async function publish(
   client: Client,
   trails: TrailWriter | undefined,
   signal: AbortSignal,
+  unreceived: () => Outcome,
 ): Promise<Outcome[]> {
   const outgoing = records.filter((record) => record !== ECHO);
   // Announced first, because an input may receive a message before the broker confirms it.
@@ -86,6 +87,7 @@ async function publish(
     outcomes = await client.publish(
       outgoing.map(({ publication }) => publication),
       signal,
+      unreceived,
     );
   } finally {
     for (const [index, functions] of withdrawals.entries())

@@ -65,7 +65,7 @@ export const source = pushSource<Config, Client, Received>({
   }),
   toMessage: (packet, { config }) => toMessage(packet, config),
   async subscribe(context, inbox) {
-    const { client, config, session, log, target } = context;
+    const { client, config, session } = context;
     const filter = topicOf(config, context);
     const checkTopic = staleSubscriptionCheck(filter, context);
     const deferred = defersAcks(config);
@@ -78,12 +78,11 @@ export const source = pushSource<Config, Client, Received>({
     const unacked = new Map<IPublishPacket, boolean>();
 
     if (!ephemeralSetting(config)) {
-      await claimSession(client, config, context);
+      const hadSession = (await claimSession(client, config, context)) || session.has(SUBSCRIBED);
       const resumes = client.sessionPresent ? "at the queued messages" : undefined;
       logStart(context, `session ${client.mqtt.options.clientId}`, resumes, "the retained and new messages");
+      if (hadSession && !client.sessionPresent && config.qos !== 0) reportLostSession(context);
     }
-    if (session.has(SUBSCRIBED) && !client.sessionPresent && !ephemeralSetting(config))
-      log.warn(`the broker no longer has the session for ${target}; messages queued in it may be lost`);
     // A broker does not announce how many messages it leaves in flight, and discards those that overflow its queue.
     const window = config.max_inflight ?? Math.min(client.window, USUAL_BROKER_WINDOW);
     const drain = context.drain ? new Drain(context) : undefined;
@@ -169,17 +168,25 @@ export async function pin(config: Config, context: OpenContext & { readonly targ
   }
 }
 
-async function claimSession(client: Client, config: Config, context: OpenContext): Promise<void> {
+/** Resolves with whether an earlier run had a session that the broker has lost. */
+async function claimSession(client: Client, config: Config, context: OpenContext): Promise<boolean> {
   // Such an id depends on the topic, so its session has no other subscription.
-  if (derivesReplicaId(config, context)) return;
+  if (derivesReplicaId(config, context)) return false;
 
-  await claimSubscription(context, {
+  return await claimSubscription(context, {
     holder: "session",
     name: config.client_id ?? "",
     broker: String(identity(config).server),
     source: `topic "${topicOf(config, context)}"`,
     isNew: !client.sessionPresent,
   });
+}
+
+/** The number of lost messages is unknown, so the session counts as one. */
+function reportLostSession(context: Context): void {
+  const reason = `the broker no longer has the session "${context.client.mqtt.options.clientId}", nor any messages that it had queued`;
+  const hint = "enable the broker's persistence, and let sessions outlast the longest stop";
+  context.reportDropped("(unknown)", errors.MESSAGES_LOST({ target: context.target, reason }, { hint }));
 }
 
 function lossCondition(config: Config, context: CheckContext): string | undefined {

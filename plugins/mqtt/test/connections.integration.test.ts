@@ -106,7 +106,7 @@ describe("minimal permissions", () => {
     const { sink, log, start } = testBridge();
     await start(unique(), { input: { mqtt: { ...reader, protocol, topic: to } } });
     const route = await start(unique(), {
-      input: { mqtt: { ...reader, protocol, topic: prefix + from } },
+      input: { mqtt: { ...reader, protocol, topic: prefix + from, ...(prefix && { keep_subscription: false }) } },
       output: { mqtt: { ...writer, protocol, topic: to } },
     });
 

@@ -1,5 +1,5 @@
 import { batchOf, Message, systemClock } from "@mqb/core/plugin";
-import { eventually, FaultProxy, fakeContext } from "@mqb/testkit";
+import { eventually, FaultProxy, fakeContext, TempDir } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { schema } from "../src/config.ts";
 import plugin from "../src/index.ts";
@@ -97,7 +97,9 @@ it("divides messages among the members of a shared subscription", async () => {
   const topic = unique();
   const members = [testBridge(), testBridge()];
   for (const { start } of members)
-    await start("r", { input: { mqtt: { ...main, topic: `$share/g/${topic}`, client_id: unique() } } });
+    await start("r", {
+      input: { mqtt: { ...main, topic: `$share/g/${topic}`, client_id: unique(), keep_subscription: false } },
+    });
   await publish(topic, numbers(20));
   const all = () => members.flatMap(({ sink }) => texts(sink.messages));
   await eventually(() => all().length >= 20, "all messages");
@@ -140,6 +142,30 @@ it("warns when the broker has no subscriber for a message", async () => {
   const { outcomes, log } = await send({ ...main, topic: unique() }, new Message("a"), new Message("b"));
   expect(outcomes).toBeUndefined();
   expect(log.match(/has no subscribers/g)).toHaveLength(1);
+});
+
+it.each([
+  [{}, "connection"],
+  [{ retain: true, payload: "" }, undefined],
+  [{ require_subscriber: false }, undefined],
+  [{ topic: `${unique()}/\${payload:id}` }, "permanent"],
+])("a drain to a topic without subscribers and with %j fails with the kind %s", async (options, kind) => {
+  const output = fakeContext({ side: "output", route: unique(), clock: systemClock, drain: {} });
+  const sink = await endpoint.output!.open(schema.parse({ ...main, topic: unique(), ...options }), output);
+  onTestFinished(() => sink.close());
+  const outcomes = await sink.send(batchOf([new Message('{"id":1}')]), output.signal);
+  expect(outcomes).toEqual(kind && [expect.objectContaining({ error: expect.objectContaining({ kind }) })]);
+});
+
+it("a drain counts a session that the broker has lost since the previous run", async () => {
+  await using dir = await TempDir.create();
+  const name = unique().replace(/\W/g, "-");
+  const mqtt = { ...main, topic: unique(), client_id: `mqb-route-${name}` };
+  const drain = async () => (await testBridge(dir.path).start(name, { input: { mqtt }, exit_on_empty: true })).done;
+  expect([(await drain()).drops, (await drain()).drops]).toEqual([[], []]);
+
+  await mosquitto("pub", "-i", mqtt.client_id, "-t", unique(), "-m", "a clean session replaces the route's");
+  expect([(await drain()).drops, (await drain()).drops]).toMatchObject([[{ code: "MQB_MESSAGES_LOST" }], []]);
 });
 
 it("MQTT 3.1.1 does not alter payloads that resemble the envelope", async () => {

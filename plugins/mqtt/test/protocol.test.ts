@@ -168,12 +168,20 @@ describe("sessions", () => {
     },
   );
 
+  it("gives an input a session that does not expire", async () => {
+    const broker = await fakeBroker();
+    await openSource({ url: broker.url, topic: "t" });
+    expect(broker.received("connect")).toMatchObject([{ properties: { sessionExpiryInterval: 0xffff_ffff } }]);
+  });
+
   it("warns if the broker does not let a replica leave", async () => {
     const broker = await fakeBroker(({ cmd, messageId }) =>
       cmd === "unsubscribe" ? { cmd: "unsuback", messageId: messageId!, granted: [0x87] } : undefined,
     );
     const { log, start } = testBridge();
-    const route = await start("r", { input: { mqtt: { url: broker.url, topic: "$share/g/t", client_id: "a" } } });
+    const route = await start("r", {
+      input: { mqtt: { url: broker.url, topic: "$share/g/t", client_id: "a", keep_subscription: false } },
+    });
     await route.stop();
     expect(log.text()).toMatch(/cannot leave .* start a replica with the client id "a"/);
   });

@@ -11,7 +11,8 @@ async function replica(topic: string, settings: object = {}, options: object = {
   // Default client ids contain the name, and must not collide with those of other tests.
   const name = topic.replace(/\W/g, "-");
   const { sink, log, start } = testBridge();
-  const mqtt = { ...main, topic: `$share/g/${topic}`, ...settings };
+  const choice = "exit_on_empty" in options ? {} : { keep_subscription: false };
+  const mqtt = { ...main, topic: `$share/g/${topic}`, ...choice, ...settings };
   const route = await start(name, { input: { mqtt }, ...options });
   return { route, sink, log, texts: () => sink.messages.map((message) => message.text()) };
 }
@@ -109,9 +110,9 @@ describe("the only replica", () => {
     await successor.sink.collected(20);
   });
 
-  it("is told that a stop opens a gap", async () => {
-    const { route, log } = await replica(unique());
-    expect(log.text()).toContain("the broker discards messages while no replica runs");
+  it("must choose whether it stays subscribed", async () => {
+    await expect(replica(unique(), { keep_subscription: undefined })).rejects.toThrow("needs keep_subscription");
+    const { route } = await replica(unique());
     expect(route.plan.guarantee.reason).toContain("the share of a killed replica");
   });
 });

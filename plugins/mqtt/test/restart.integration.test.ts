@@ -45,15 +45,16 @@ testConnector(
   },
 );
 
-it("subscribes again and warns when the broker has lost the session", async () => {
+it("subscribes again and counts a loss when the broker has lost the session", async () => {
   const { sink, log, start } = testBridge();
   const topic = unique();
-  await start(topic, { input: { mqtt: spare } });
+  const route = await start(topic, { input: { mqtt: spare } });
   for (const command of ["kill", "wipe", "up"]) await services(command, SERVER);
   const client = await peer(spare);
   // Retained, so that it arrives even if it is published before the new subscription.
   await client.publishAsync(topic, "after", { qos: 1, retain: true });
   await client.endAsync();
   await eventually(() => sink.messages.length > 0, "a message", 30_000);
-  expect(log.text().match(/no longer has the session/g)).toHaveLength(1);
+  expect(log.at("error").filter((line) => line.includes("no longer has the session"))).toHaveLength(1);
+  expect(route.status().accounting.dropped).toBe(1);
 });

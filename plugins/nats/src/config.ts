@@ -5,8 +5,6 @@ import * as z from "zod";
 /** Applied on use, because an explicit value must match an existing consumer while a default need not. */
 export const DEFAULTS = {
   requestTimeoutMs: 30_000,
-  streamMaxMessages: 1_000_000,
-  streamMaxBytes: 1024 ** 3,
   prefetchCount: 10_000,
   inboxPrefix: "_INBOX",
 } as const;
@@ -120,7 +118,7 @@ export const natsSchema = z
       ...output,
       default: false,
       description:
-        "Fail if a message would be stored in another stream than `stream`, or if the stream has interest retention and no consumer.",
+        "Fail if a message would be stored in another stream than `stream`, or if the stream has interest retention and no consumer. A drain checks the latter unless you write `false`.",
     }),
     no_jetstream: flag.meta({
       default: false,
@@ -143,11 +141,11 @@ export const natsSchema = z
       examples: ["orders.>"],
     }),
     stream_max_messages: limit.meta({
-      default: DEFAULTS.streamMaxMessages,
+      default: UNLIMITED,
       description: "Message limit of a stream that mqb creates; -1 for none. The oldest messages are discarded first.",
     }),
     stream_max_bytes: limit.meta({
-      default: DEFAULTS.streamMaxBytes,
+      default: UNLIMITED,
       description: "Size limit of a stream that mqb creates; -1 for none. The oldest messages are discarded first.",
     }),
     stream_replicas: integer(1, 5)

@@ -8,11 +8,9 @@ import {
   type RawConfig,
   withAbsoluteTimes,
 } from "@mqb/sdk/commands";
-import { UNLIMITED } from "./config.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, patternOf, withoutPrefix } from "./subjects.ts";
 
 const ENDS = "the last message that existed at the start";
-const NO_LIMITS = { stream_max_messages: UNLIMITED, stream_max_bytes: UNLIMITED };
 
 export function traits(written: RawConfig): EndpointTraits {
   return { replies: written["request_reply"] === true };
@@ -59,8 +57,6 @@ function streamSource(written: RawConfig, { peek, last, resume, filtered }: Copy
     ...(isSubscriber === true && { subscriber_mode: true, peek: true }),
     // The retention is known only at the server. In a work queue, a filter would delete the messages that it omits.
     ...(filtered && !isSubscriber && !peek && { allow_work_queue: false }),
-    // A consumer that starts before the publisher creates the stream, which must not discard unread messages either.
-    ...(written["stream"] != null && NO_LIMITS),
     ...written,
     ...(peek && { peek: true }),
     ...(last !== undefined && { start_from: -last }),
@@ -93,15 +89,12 @@ function coreSource(written: RawConfig, { peek, drain, resume }: CopyRequest): C
   };
 }
 
-/** A stream that a copy creates captures its subject, and discards nothing. */
+/** A stream that a copy creates captures its subject. */
 function newStream({ stream, subject }: RawConfig): RawConfig {
   if (stream == null) return {};
   const pattern = patternOf(String(subject));
   const isCaptured = hasWildcard(pattern) || covers(`${stream}.>`, pattern);
-  return {
-    ...(!isCaptured && { stream_subject: subject }),
-    ...NO_LIMITS,
-  };
+  return isCaptured ? {} : { stream_subject: subject };
 }
 
 /** A target without a subject keeps the subjects of a NATS source or of saved envelopes, or else uses the name of its stream. */

@@ -1,6 +1,6 @@
 import { codeOf, hasTokens } from "@mqb/sdk";
 import type { RetainedLog } from "@mqb/sdk/commands";
-import { CONNECTION_FIELDS, type NatsConfig, UNLIMITED } from "./config.ts";
+import { CONNECTION_FIELDS, type NatsConfig } from "./config.ts";
 import { natsErrors } from "./errors.ts";
 import { hasWildcard } from "./subjects.ts";
 
@@ -11,10 +11,9 @@ export function deadLetterStore(config: NatsConfig, suffix: string): RetainedLog
   // A suffix would be captured by the stream of the letters, and reach its consumers.
   const subject = suffix ? `mqb${suffix}.${letters}` : letters;
   const shared = { ...Object.fromEntries(CONNECTION_FIELDS.map((field) => [field, config[field]])), subject };
-  const limits = { stream_max_messages: UNLIMITED, stream_max_bytes: UNLIMITED, stream_replicas };
   return {
     input: { ...shared, subscriber_mode: true, peek: true },
-    output: { ...shared, ...limits, stream: (letters + suffix).replace(/\W/g, "_"), stream_subject: subject },
+    output: { ...shared, stream_replicas, stream: (letters + suffix).replace(/\W/g, "_"), stream_subject: subject },
     isMissing: (error) => codeOf(error) === natsErrors.NO_STREAM.code,
   };
 }

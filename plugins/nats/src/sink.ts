@@ -127,7 +127,8 @@ async function openStream(context: Context): Promise<StreamChecks> {
   const { config, target } = context;
   const streams = await Streams.of(context);
   if (!(await streams.ensureForOutput(context))) return withoutInspection(context, streams);
-  const subjects = config.strict_stream ? await unlessDenied(streams.requireStorage()) : undefined;
+  const needsStorage = config.strict_stream ?? context.drain !== undefined;
+  const subjects = needsStorage ? await unlessDenied(streams.requireStorage()) : undefined;
   if (subjects === DENIED) return withoutInspection(context, streams);
 
   const pattern = patternOf(required(config, "subject"));

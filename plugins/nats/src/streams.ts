@@ -1,7 +1,7 @@
 import { type ClientContext, errors, hasTokens, type OpenContext, provision } from "@mqb/sdk";
 import type { ConsumerInfo, JetStreamManager, NatsError, StreamInfo } from "nats";
 import type { NatsClient } from "./client.ts";
-import { DEFAULTS, type NatsConfig, required } from "./config.ts";
+import { type NatsConfig, required, UNLIMITED } from "./config.ts";
 import { API_CODES, apiCode, isDeniedRequest, jetStreamDisabled } from "./errors.ts";
 import { ALL_SUBJECTS, covers, hasWildcard, nameProblem, overlap, patternOf } from "./subjects.ts";
 
@@ -137,19 +137,20 @@ export class Streams {
   }
 
   /**
-   * Implements `strict_stream`, after `ensureForOutput`.
-   * @returns The subjects of the configured stream, one of which each message must match.
+   * Verifies that the stream keeps what it acknowledges, after `ensureForOutput`.
+   * @returns With `strict_stream`, the subjects of the configured stream, one of which each message must match.
    */
   async requireStorage(): Promise<readonly string[] | undefined> {
     const { config, target } = this.context;
-    const names = config.stream == null ? await this.namesBySubject() : [config.stream];
+    const expected = config.strict_stream ? config.stream : undefined;
+    const names = expected == null ? await this.namesBySubject() : [expected];
     if (names.length !== 1) return undefined;
     const { config: stream, state } = await this.existing(names[0]!);
     if ((stream.retention as string) === "interest" && state.consumer_count === 0) {
       const reason = `the stream ${stream.name} has interest retention and no consumer, so it discards every message`;
       throw errors.INVALID_CONFIG({ target, reason }, { hint: "create a consumer first, or set strict_stream=false" });
     }
-    return config.stream == null ? undefined : stream.subjects;
+    return expected == null ? undefined : stream.subjects;
   }
 
   /**
@@ -218,23 +219,16 @@ export class Streams {
     const adding = this.manager.streams.add({
       name,
       subjects: [this.subjectForNew(name)],
-      max_msgs: config.stream_max_messages ?? DEFAULTS.streamMaxMessages,
-      max_bytes: config.stream_max_bytes ?? DEFAULTS.streamMaxBytes,
+      max_msgs: config.stream_max_messages ?? UNLIMITED,
+      max_bytes: config.stream_max_bytes ?? UNLIMITED,
       num_replicas: config.stream_replicas ?? 1,
     });
     const created = await this.optional(adding, API_CODES.streamNameInUse);
     // Another process was first.
     if (!created) return this.manager.streams.info(name);
-    // Both defaults can lose messages that the stream has acknowledged.
-    if (config.stream_max_messages == null && config.stream_max_bytes == null) {
-      log.warn(
-        `created the stream ${name}, which discards its oldest messages beyond ${DEFAULTS.streamMaxMessages} messages or 1 GiB; set stream_max_messages and stream_max_bytes to change this`,
-      );
-    } else {
-      // The CLI shows the entries of this module without --verbose.
-      const creationLog = log.module?.("created") ?? log;
-      creationLog.info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
-    }
+    // The CLI shows the entries of this module without --verbose.
+    const creationLog = log.module?.("created") ?? log;
+    creationLog.info(`created the stream ${name} with the subjects ${created.config.subjects.join(", ")}`);
     if (this.domainNote) log.warn(`created the empty stream ${name}${this.domainNote}`);
     const cluster = client.connection.info?.cluster;
     if (cluster && config.stream_replicas == null) {

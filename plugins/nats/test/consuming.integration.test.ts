@@ -329,7 +329,7 @@ await withServer("nats", url, () => {
       for (let n = 0; n < 25; n++) client.publish({ subject, payload: `${n}` });
       await client.flush();
       await eventually(() => consumer.status?.().details?.["dropped"] === 15, "the drops");
-      expect(endpoints.context.log.at("warn").join()).toContain("dropped");
+      expect(endpoints.context.accounting.get("dropped")).toBe(15);
       expect((await receive(consumer, 10)).texts).toEqual(range(10));
       expect(consumer.status?.().pending).toBe(0);
     });

@@ -2,6 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import type { CopyRequest, RawConfig } from "@mqb/sdk/commands";
 import { CollectingPublisher, fakePlugin, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import { copy } from "../src/copy.ts";
 import plugin from "../src/index.ts";
 import { RawClient } from "./raw-client.ts";
@@ -45,6 +46,7 @@ function createRoute(config: object) {
   const bridge = createBridge({
     registry: createRegistry([plugin, fakePlugin({ collect: { publisher: sink } })]),
     log,
+    baseDir: temporaryBaseDir(),
   });
   onTestFinished(async () => void (await bridge.stop()));
   const defaults = { output: { collect: {} }, exit_on_empty: true, drain_end: "backlog", startup_timeout_ms: 60_000 };

@@ -34,7 +34,10 @@ await withServer("nats", NATS_URL, () => {
       const vector = readVector(name);
       const { exitCode, observed, files } = await runVector(name, servers);
       expect(exitCode, "the exit code").toBe(vector.observed.exit_code);
-      const expected = JSON.parse(readText(name, "expected.json") ?? "{}") as Record<string, unknown>;
+      const expected = JSON.parse(readText(name, "expected.json") ?? "{}", withoutDefaultLimits) as Record<
+        string,
+        unknown
+      >;
       for (const member of IGNORED) delete expected[member];
       for (const member of IGNORED) delete (observed as Record<string, unknown>)[member];
       for (const side of [observed as Record<string, unknown>, expected]) {
@@ -54,6 +57,11 @@ await withServer("nats", NATS_URL, () => {
     });
   });
 });
+
+/** mq-bridge limits a stream that it creates, and mqb does not. */
+function withoutDefaultLimits(key: string, value: unknown): unknown {
+  return (key === "max_msgs" && value === 1_000_000) || (key === "max_bytes" && value === 2 ** 30) ? -1 : value;
+}
 
 /** Removes values that depend on timing. */
 function withoutTiming(member: string, value: unknown, name: string): unknown {

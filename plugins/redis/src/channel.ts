@@ -3,11 +3,11 @@ import {
   asBuffer,
   batchSink,
   Destination,
-  errors,
   failed,
   Message,
   OmittedMetadata,
   pushSource,
+  requireSubscriber,
   sessionKey,
 } from "@mqb/sdk";
 import type { Cluster, Redis } from "ioredis";
@@ -45,12 +45,19 @@ export const channelSource = pushSource<Config, Client, Publication>({
     const push = (channel: Buffer, payload: Buffer): void => inbox.push({ channel: channel.toString(), payload });
     client.on("messageBuffer", push);
     client.on("pmessageBuffer", (_pattern: Buffer, channel: Buffer, payload: Buffer) => push(channel, payload));
+    const stopReceiving = (): Promise<unknown> => (isPattern ? client.punsubscribe() : client.unsubscribe());
     await (isPattern ? client.psubscribe(name) : client.subscribe(name));
     return {
       locate: ({ channel }) => `a message of channel ${channel}`,
       // Redis then buffers the messages, and disconnects at its client-output-buffer-limit.
       flow: { pause: () => void client.stream.pause(), resume: () => void client.stream.resume() },
-      stopReceiving: () => (isPattern ? client.punsubscribe() : client.unsubscribe()),
+      stopReceiving,
+      // Fetches the messages that Redis has buffered during a pause, so that they become dead letters too.
+      async close() {
+        if (!client.stream.isPaused()) return;
+        client.stream.resume();
+        await stopReceiving();
+      },
     };
   },
 });
@@ -61,6 +68,7 @@ export const channelSink = batchSink<Config, Client, Publication>({
   open(context) {
     const { client, config, log, session, target } = context;
     const channels = new Destination(config.channel!, context, (name) => (name === "" ? "it is empty" : undefined));
+    const unreceived = requireSubscriber(context, channels.constant === undefined);
     const omitted = new OmittedMetadata(context);
     // A cluster keeps the order of the messages that one node publishes.
     const node = isCluster(client) ? client.nodes("master")[0]! : client;
@@ -73,11 +81,11 @@ export const channelSink = batchSink<Config, Client, Publication>({
     ): Promise<Results> {
       const names = [...new Set(records.filter((_, i) => results[i]![1] === 0).map(({ channel }) => channel))];
       if (names.length === 0) return results;
-      // Without the option, the count serves only for one warning.
-      if (!config.require_subscriber && !session.first(COUNTED)) return results.map(([error]) => [error, 1]);
+      // If no subscriber is required, the count serves only for one warning.
+      if (!unreceived && !session.first(COUNTED)) return results.map(([error]) => [error, 1]);
 
       const counts = await countSubscribers(cluster, node, names);
-      if (counts.isUncertain && config.require_subscriber && session.first(WARNED_UNCERTAIN))
+      if (counts.isUncertain && unreceived && session.first(WARNED_UNCERTAIN))
         log.warn(
           `require_subscriber cannot be verified for ${target}: another node has pattern subscribers, is down, or denies PUBSUB`,
         );
@@ -95,14 +103,11 @@ export const channelSink = batchSink<Config, Client, Publication>({
         for (const { channel, payload } of records) pipeline.publish(channel, payload);
         let results = (await pipeline.exec())!;
         if (isCluster(client)) results = await countInCluster(client, results, records);
-        const isRequired = config.require_subscriber;
-        if (!isRequired && results.some(([, receivers]) => receivers === 0) && session.first(WARNED))
+        if (!unreceived && results.some(([, receivers]) => receivers === 0) && session.first(WARNED))
           log.warn(`${target} has no subscribers; Redis discards such messages`);
         return results.map(([error, receivers]) => {
           if (error) return failed(error);
-          if (receivers !== 0 || !isRequired) return ACCEPTED;
-          const hint = "start a subscriber first, or set require_subscriber=false to discard such messages";
-          return failed(errors.REJECTED({ target, reason: "the channel has no subscribers" }, { hint }));
+          return receivers === 0 && unreceived ? unreceived : ACCEPTED;
         });
       },
     };

@@ -72,11 +72,22 @@ const options = z.strictObject({
   ttl: integer(1, 2 ** 31 - 1)
     .nullish()
     .meta({ ...OUTPUT, description: "With `key` or `hash`: the seconds after which the key expires." }),
-  require_subscriber: field(z.boolean(), false, {
-    ...OUTPUT,
-    description:
-      "With `channel`: fail a message that no subscriber receives, instead of discarding it. The default of a copy that ends.",
-  }),
+  apply_changes: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "With `key` or `hash`: `true` applies change events from any input, so that a delete removes its key; `false` writes each as an ordinary message. Default: the events of a CDC input are applied, and any other event fails unless it only sets its key.",
+    }),
+  require_subscriber: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      description:
+        "With `channel`: fail a message that no subscriber receives, instead of discarding it. Default: `true` in a drain or a copy that ends.",
+    }),
   username: z.string().nullish().meta({ description: "The ACL user. A user in the URL takes precedence." }),
   password: z
     .string()
@@ -93,10 +104,14 @@ const options = z.strictObject({
     ...INPUT,
     description: "Read without a group: every subscriber receives every entry, and no position is stored.",
   }),
-  read_from_start: field(z.boolean(), false, {
-    ...INPUT,
-    description: "A new group or a subscriber starts at the oldest entry instead of after the newest.",
-  }),
+  read_from_start: z
+    .boolean()
+    .nullish()
+    .meta({
+      ...INPUT,
+      description:
+        "A new group or a subscriber starts at the oldest entry instead of after the newest. Default: `true`, except with `subscriber_mode`.",
+    }),
   start_from: startPosition.nullish().meta({
     ...INPUT,
     description:
@@ -211,12 +226,12 @@ export function kindOf(config: Config): Kind {
 const WRITE_KEYS = "for one key per message, write key=user:${payload:id} or hash=user:${payload:id} in single quotes";
 const OPTIONS_OF: Partial<Record<Kind, readonly string[]>> = {
   list: ["delete_acked"],
-  key: ["lookup", "value", "ttl"],
-  hash: ["lookup", "ttl"],
+  key: ["lookup", "value", "ttl", "apply_changes"],
+  hash: ["lookup", "ttl", "apply_changes"],
 };
 
 /** The other kinds have none of the options of streams. */
-function checkWithoutStream(config: Config, { route, routeInput }: CheckContext, report: Diagnostics): Diagnostic[] {
+function checkWithoutStream(config: Config, { route }: CheckContext, report: Diagnostics): Diagnostic[] {
   const kind = kindOf(config);
   const writesKeys = (kind === "key" || kind === "hash") && !config.lookup;
   if (writesKeys && !isTemplate(config[kind]!))
@@ -225,15 +240,9 @@ function checkWithoutStream(config: Config, { route, routeInput }: CheckContext,
       `each message would replace the previous one in a constant ${kind}`,
       `${WRITE_KEYS}; to append, write stream=NAME or list=NAME`,
     );
-  if (writesKeys && routeInput?.changes && routeInput.advances)
-    report.warning(
-      kind,
-      "this target does not delete keys, so it rejects the deletes of a change stream",
-      "filter them out and let the keys expire, or delete them in a handler",
-    );
   if (config.value != null && !isTemplate(config.value))
     report.error("value", "value must be a template", "write value=${payload:FIELD} in single quotes");
-  for (const option of ["value", "ttl"] as const)
+  for (const option of ["value", "ttl", "apply_changes"] as const)
     if (config.lookup && config[option] != null)
       report.error(option, `a lookup writes nothing, so it has no ${option}`, "remove it");
   const allowed = [
@@ -257,7 +266,7 @@ function checkStreamOutput(config: Config, report: Diagnostics): Diagnostic[] {
     report.noEffect("keep_types", "keep_types has no effect with format: normal", "set format: fields");
   if (config.require_subscriber) report.error("require_subscriber", "require_subscriber needs a channel");
   if (config.lookup) report.error("lookup", "a lookup needs a key or a hash", "write key=user:${payload:id}");
-  for (const option of ["value", "ttl"] as const)
+  for (const option of ["value", "ttl", "apply_changes"] as const)
     if (config[option] != null) report.error(option, `${option} does not apply to a stream`, WRITE_KEYS);
   if (config.id != null && config.keep_entry_ids) report.error("id", "id cannot be combined with keep_entry_ids");
   return report.all;

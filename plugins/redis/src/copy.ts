@@ -45,9 +45,9 @@ export const copy: CopyDefinition = {
       ...(config["peek"] === true && { notice: `reads only the entries that ${group} has not received yet` }),
     };
   },
-  target(written, { sameType, drain }) {
-    if ((written["list"] ?? written["key"] ?? written["hash"]) != null) return { config: written };
-    if (written["channel"] != null) return { config: { ...(drain && { require_subscriber: true }), ...written } };
+  target(written, { sameType }) {
+    if ((written["list"] ?? written["channel"] ?? written["key"] ?? written["hash"]) != null)
+      return { config: written };
 
     requireStream(written);
     if (written["keep_entry_ids"] === true && !sameType)
@@ -56,9 +56,6 @@ export const copy: CopyDefinition = {
   },
   lookup: (written) => ({
     config: (written["key"] ?? written["hash"]) == null ? written : { lookup: true, ...written },
-  }),
-  deadLetter: (written, { drain }) => ({
-    config: drain && written["channel"] != null ? { require_subscriber: true, ...written } : written,
   }),
 };
 

@@ -1,13 +1,14 @@
 import { randomBytes } from "node:crypto";
-import { type ConnectorContext, logStart, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, logStart, type PendingMessages, type Poller, sessionKey } from "@mqb/sdk";
 import { ackAndDelete } from "./ack-delete.ts";
 import { groupInfo } from "./client.ts";
 import { type Config, groupOf, streamOf } from "./config.ts";
 import type { Client } from "./connection.ts";
 import type { Entry } from "./convert.ts";
 import { ignore } from "./errors.ts";
-import { compareIds, newestId, START, startPosition, timeOfId } from "./position.ts";
+import { compareIds, newestId, readsFromStart, START, startPosition, timeOfId } from "./position.ts";
 import { type RawEntry, Readers, read } from "./reader.ts";
+import { countTrimmed } from "./trimmed.ts";
 
 type Context = ConnectorContext<Config, Client>;
 
@@ -54,7 +55,7 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
   const [stream, group] = [streamOf(config, context), groupOf(config, context)];
   // XGROUP CREATE fails on a full server or without permission even if the group exists.
   const exists = await client.xpending(stream, group).catch(ignore("NOGROUP"));
-  const first = config.read_from_start ? "the first entry" : "the configured start";
+  const first = readsFromStart(config) && config.start_from == null ? "the first entry" : "the configured start";
   logStart(context, `group ${group}`, exists ? "after the acknowledged entries" : undefined, first);
   if (exists) {
     if (existed || !config.read_from_start) return;
@@ -63,19 +64,13 @@ async function ensureGroup(context: Context, existed: boolean): Promise<void> {
     log.warn(`read_from_start has no effect, because the group "${group}" of ${target} already exists; ${remedy}`);
     return;
   }
-  const fromStart = existed || config.read_from_start;
+  const fromStart = existed || readsFromStart(config);
   let position = fromStart ? "0" : "$";
   if (!existed && config.start_from != null)
     position = await startPosition(client, stream, config, await newestId(client, stream));
   const created = await client.xgroup("CREATE", stream, group, position, "MKSTREAM").catch(ignore("BUSYGROUP"));
-  if (created && existed) {
+  if (created && existed)
     log.warn(`the group "${group}" of ${target} was deleted; created it again at the oldest entry`);
-  } else if (created && position === "$") {
-    const skipped = await client.xlen(stream).catch(ignore("NOPERM"));
-    if (!skipped) return;
-    const remedy = "to read them, set read_from_start: true and use a new group";
-    log.warn(`the new group "${group}" skips the ${skipped} existing entries of ${target}; ${remedy}`);
-  }
 }
 
 /**
@@ -109,6 +104,7 @@ class GroupConsumer implements Poller<Entry> {
   /** The entries of other consumers at the latest inspection. */
   private others: { readonly range: string; readonly idleMs: number } | undefined;
   private hasBacklog = false;
+  private canCountTrimmed = true;
   /** The group has received the backlog's last entry, so only pending entries remain to be read. */
   private reachedEnd = false;
   private readonly deleteAcked: ((ids: readonly string[]) => Promise<void>) | undefined;
@@ -307,6 +303,7 @@ class GroupConsumer implements Poller<Entry> {
   private async readNew(count: number): Promise<Entry[]> {
     const { clients } = this.readers;
     if (this.hasBacklog && clients.length > 1) {
+      await this.reportTrimmed();
       const replies = await Promise.all(clients.map((client) => this.readGroup(client, count, ">")));
       this.hasBacklog = replies.every((reply) => reply.length === count);
       // Each reply is a contiguous range, but the server may have served the connections in any order.
@@ -316,7 +313,8 @@ class GroupConsumer implements Poller<Entry> {
       return this.readers.toEntries(ranges.flat());
     }
     const blockMs = this.context.drain ? undefined : Math.min(this.readers.blockMs, this.claimIntervalMs);
-    const reply = await this.readGroup(clients[0]!, count, ">", blockMs);
+    // Both commands use one connection, so they run in this order and share a round trip.
+    const [, reply] = await Promise.all([this.reportTrimmed(), this.readGroup(clients[0]!, count, ">", blockMs)]);
     this.hasBacklog = reply.length === count;
     return this.readers.toEntries(reply);
   }
@@ -333,13 +331,29 @@ class GroupConsumer implements Poller<Entry> {
     this.reportLost(ids.filter((id) => !this.held.has(id)));
   }
 
+  private async reportTrimmed(): Promise<void> {
+    if (!this.canCountTrimmed) return;
+
+    const trimmed = await countTrimmed(this.readers.clients[0]!, this.stream, this.group);
+    this.canCountTrimmed = trimmed !== undefined;
+    if (!trimmed?.count) return;
+    this.report(
+      `after ${trimmed.after}`,
+      trimmed.count,
+      `they were trimmed or deleted before the group "${this.group}" read them`,
+    );
+  }
+
   private reportLost(ids: readonly string[]): void {
     if (ids.length === 0) return;
-    this.session.lostTrimmed += ids.length;
     const listed = ids.length > 10 ? `${ids[0]} to ${ids.at(-1)}` : ids.join(", ");
-    this.context.log.warn(
-      `${ids.length} entries of ${this.context.target} were trimmed or deleted before they were acknowledged and cannot be redelivered: ${listed}`,
-    );
+    this.report(ids[0]!, ids.length, `pending entries were trimmed or deleted: ${listed}`);
+  }
+
+  private report(first: string, count: number, reason: string): void {
+    const hint = "keep more entries in the stream than the longest backlog";
+    this.session.lostTrimmed += count;
+    this.context.reportDropped(first, errors.MESSAGES_LOST({ target: this.context.target, reason }, { hint }), count);
   }
 }
 

@@ -10,6 +10,7 @@ import {
   type Sink,
   type Source,
 } from "@mqb/sdk";
+import { CHANGE_CONTROL_KEYS } from "@mqb/sdk/tables";
 import { channelSink, channelSource } from "./channel.ts";
 import { connectEndpoint } from "./client.ts";
 import {
@@ -38,6 +39,7 @@ import { configOfUri, parseUrl, URL_PARAMETERS } from "./url.ts";
 
 /** The metadata that the endpoint interprets. */
 const controlMetadata: readonly ControlKey[] = [
+  ...CHANGE_CONTROL_KEYS,
   {
     key: "mqb.redis.fields_as_payload",
     effect: "writes a JSON object of strings as the entry's fields, if the input can rebuild it exactly",
@@ -130,6 +132,7 @@ const plugin: Plugin = definePlugin({
       restartWarning,
       copy,
       examples,
+      replayEffect: (config) => (sinkOf(config) === keySink ? "inserts" : undefined),
       deadLetterStore({ url, stream, username, password, tls }, suffix) {
         if (!stream || isTemplate(stream)) return "it writes to more than one stream";
         const output = { url, stream: stream + suffix, username, password, tls };

@@ -1,69 +1,78 @@
 import {
-  ACCEPTED,
   asBuffer,
   batchSink,
   type ConnectorContext,
   Destination,
   errors,
-  failed,
+  type MessageBatch,
   MessageOption,
   OmittedMetadata,
-  type Outcome,
   templateParts,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, checkUniqueId, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
-import { inKeyOrder } from "./cluster.ts";
+import { changeMode, checkUniqueId, isJsonObject, type JsonValue, parseJson, TOMBSTONE_REMEDY } from "@mqb/sdk/tables";
 import type { Config } from "./config.ts";
 import type { Client } from "./connection.ts";
-import type { Value } from "./convert.ts";
+import { KeyChanges } from "./key-changes.ts";
+import { type Content, type KeyWrite, writeKeys } from "./key-writes.ts";
 
-/** A string's value, or the fields of a hash. A null field is removed. */
-type Content = Value | ReadonlyMap<string, JsonValue>;
-
-interface Write {
-  readonly key: string;
-  readonly content: Content;
-}
-
-/** Writes each message to a key of its own, as a string (`key`) or a hash (`hash`). */
-export const keySink = batchSink<Config, Client, Write>({
-  capabilities: () => ({ confirms: true, keepsOrder: "replaces values by key" }),
+/** Writes each message to a key of its own, as a string (`key`) or a hash (`hash`), and applies change events to those keys. */
+export const keySink = batchSink<Config, Client, KeyWrite>({
+  capabilities: (config, context) => ({
+    confirms: true,
+    keepsOrder: "replaces values by key",
+    appliesChanges: changeMode(config.apply_changes, context) === "apply",
+    completesUpdates: changeMode(config.apply_changes, context) === "apply" && config.value == null,
+  }),
   open(context) {
-    const { client, config, target } = context;
+    const { config, target } = context;
     const keys = new Destination(config.key ?? config.hash!, context, (name) => (name ? undefined : "it is empty"));
+    const changes = new KeyChanges(context, keys);
     const values = config.value == null ? undefined : new MessageOption("value", config.value, context);
+    const valueParts = templateParts(config.value);
     const omitted = new OmittedMetadata(context);
     const reject = (reason: string, hint: string): Error => errors.REJECTED({ target, reason }, { hint });
-    let isChecked = false;
+    let isChecked = changes.mode === "apply";
+
+    /** Returns `undefined` if the template of the value gives null. */
+    const contentOf = (batch: MessageBatch, index: number): Content | undefined => {
+      const payload = asBuffer(batch.payload(index));
+      if (payload.length === 0) throw reject("the payload is empty", TOMBSTONE_REMEDY);
+      if (config.hash == null) return values ? values.resolve(batch, index) : payload;
+
+      const members = membersOf(payload);
+      if (members?.size) return members;
+      throw reject("a hash needs a JSON object with at least one member", "write a string with key=TEMPLATE");
+    };
+
     return {
       limits: { messages: 1024 },
-      async beforeBatch() {
+      async beforeBatch(batch) {
         if (!isChecked) await warnOfSharedKeys(context);
         isChecked = true;
+        await changes.prepare(batch);
       },
       toRecord(batch, index) {
-        const [metadata, payload] = [batch.metadata(index), asBuffer(batch.payload(index))];
-        if (payload.length === 0 || /^(?:delete|truncate)$/.test(metadata.get(CHANGE_METADATA.operation) ?? ""))
+        const change = changes.read(batch.at(index));
+        if (change?.operation === "truncate") return { key: undefined, content: undefined, change };
+        if (change?.operation === "delete") return { key: change.oldKey, content: undefined };
+
+        // The metadata of a change event describes the change, and is not a part of its row.
+        if (!change) omitted.reportAll(batch.metadata(index), "a key has only a value");
+        const needed = change?.unchanged.find(
+          (name) => valueParts.includes(`payload:${name}`) || valueParts.includes("payload"),
+        );
+        if (needed !== undefined)
           throw reject(
-            "it is empty or a delete, and this target does not delete keys",
-            "filter out such messages, and set ttl so that their keys expire",
+            `the update omits the unchanged value of ${needed}, which value reads`,
+            "set REPLICA IDENTITY FULL on the source table",
           );
-        omitted.reportAll(metadata, "a key has only a value");
-        const key = keys.resolve(batch, index);
-        if (config.hash != null) {
-          const content = membersOf(payload);
-          if (content?.size) return { key, content };
-          throw reject("a hash needs a JSON object with at least one member", "write a string with key=TEMPLATE");
-        }
-        const content = values ? values.resolve(batch, index) : payload;
-        if (content === undefined) throw reject("the value is null", "filter out such messages");
-        return { key, content };
+
+        const [key, content] = [keys.resolve(batch, index), contentOf(batch, index)];
+        if (content === undefined && !change) throw reject("the value is null", "filter out such messages");
+        // The template of a value has everything that it reads.
+        return { key, content, change: change && values ? { ...change, unchanged: [] } : change };
       },
-      async write(records) {
-        const outcomes = await inKeyOrder(client, records, keyOf, (record) => write(context, record));
-        await client.awaitReplicas?.();
-        return outcomes;
-      },
+      write: (records) => writeKeys(context, records),
     };
   },
 });
@@ -81,32 +90,6 @@ async function warnOfSharedKeys(context: ConnectorContext<Config, Client>): Prom
     const warning = checkUniqueId(id, table, context);
     if (warning !== undefined) context.log.warn(warning);
   }
-}
-
-function keyOf({ key }: Write): string {
-  return key;
-}
-
-/** Sends the commands that change the value before it awaits, so that the writes to one key keep their order. */
-async function write({ client, config, target }: ConnectorContext<Config, Client>, record: Write): Promise<Outcome> {
-  const { key, content } = record;
-  if (typeof content === "string" || Buffer.isBuffer(content)) {
-    await (config.ttl == null ? client.set(key, content) : client.set(key, content, "EX", config.ttl));
-    return ACCEPTED;
-  }
-  const fields = [...content].flatMap(([name, value]) =>
-    value === null ? [] : [name, typeof value === "string" ? value : writeJson(value).toString()],
-  );
-  const nulls = [...content.keys()].filter((name) => content.get(name) === null);
-  try {
-    await Promise.all([fields.length > 0 && client.hset(key, fields), nulls.length > 0 && client.hdel(key, ...nulls)]);
-  } catch (error) {
-    if (!(error as Error).message.startsWith("WRONGTYPE")) throw error;
-    const reason = `the key ${JSON.stringify(key.slice(0, 100))} is not a hash`;
-    return failed(errors.REJECTED({ target, reason }, { hint: "delete the key, or use another prefix" }));
-  }
-  if (config.ttl != null) await client.expire(key, config.ttl);
-  return ACCEPTED;
 }
 
 function membersOf(payload: Buffer): ReadonlyMap<string, JsonValue> | undefined {

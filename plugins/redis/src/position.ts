@@ -13,10 +13,15 @@ export async function newestId(client: Client, stream: string): Promise<string> 
   return newest?.[0] ?? START;
 }
 
+/** Whether a new group or a subscriber without `start_from` starts at the oldest entry. */
+export function readsFromStart({ read_from_start, subscriber_mode }: Config): boolean {
+  return read_from_start ?? !subscriber_mode;
+}
+
 /** Returns the id after which a new group or a subscriber starts. */
 export async function startPosition(client: Client, stream: string, config: Config, newest: string): Promise<string> {
   const start = config.start_from;
-  if (start == null) return config.read_from_start ? START : newest;
+  if (start == null) return readsFromStart(config) ? START : newest;
   if (typeof start === "string") return predecessor(start);
   let from = newest;
   for (let remaining = 1 - start; ; ) {

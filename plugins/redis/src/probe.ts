@@ -4,6 +4,7 @@ import { groupInfo } from "./client.ts";
 import { type Config, groupOf, joinsGroup, kindOf, streamOf } from "./config.ts";
 import type { Client } from "./connection.ts";
 import { ignore } from "./errors.ts";
+import { readsFromStart } from "./position.ts";
 
 /** The `mqb doctor` checks of an endpoint. */
 export async function probe(context: ProbeContext & ClientContext<Config, Client>): Promise<ProbeResult[]> {
@@ -26,7 +27,7 @@ export async function probe(context: ProbeContext & ClientContext<Config, Client
     // The source needs XPENDING, but not XINFO.
     const pending = await client.xpending(stream, group).catch(ignore("NOGROUP"));
     const info = await groupInfo(client, stream, group).catch(ignore("NOPERM"));
-    const standard = config.read_from_start ? "at the oldest entry" : "after the newest entry";
+    const standard = readsFromStart(config) ? "at the oldest entry" : "after the newest entry";
     const start = config.start_from == null ? standard : `at ${config.start_from}`;
     const state = pending ? `has ${info?.lag ?? "?"} unread and ${pending[0]} pending entries` : `will start ${start}`;
     results.push({ check: "group", ok: true, detail: `the group "${group}" ${state}` });

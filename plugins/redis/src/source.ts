@@ -14,7 +14,7 @@ import type { Client } from "./connection.ts";
 import { type Entry, toMessage } from "./convert.ts";
 import { ignore } from "./errors.ts";
 import { DRAIN_POLL_MS, openGroup } from "./group.ts";
-import { compareIds, newestId, predecessor, START, startPosition, timeOfId } from "./position.ts";
+import { compareIds, newestId, predecessor, readsFromStart, START, startPosition, timeOfId } from "./position.ts";
 import { Readers, read } from "./reader.ts";
 import { ReadHistory } from "./rollback.ts";
 import { streamExists } from "./stream-key.ts";
@@ -87,20 +87,20 @@ export async function backlog(context: BacklogContext<Config, Client>): Promise<
     const group = await groupInfo(client, stream, groupOf(config, context));
     if (group) return group.lag === undefined ? undefined : { messages: group.lag + group.pending };
     if (config.start_from != null) return undefined;
-    return { messages: config.read_from_start ? await client.xlen(stream) : 0 };
+    return { messages: readsFromStart(config) ? await client.xlen(stream) : 0 };
   };
   return measure().catch(ignore("NOPERM"));
 }
 
 /** Whether the source can start before the end of the stream. */
 function hasBacklog({ subscriber_mode, read_from_start, start_from }: Config): boolean {
-  return !subscriber_mode || read_from_start || start_from != null;
+  return !subscriber_mode || read_from_start === true || start_from != null;
 }
 
 async function findRange(context: ConnectorContext<Config, Client>): Promise<Range> {
   const { client, config } = context;
   const stream = streamOf(config, context);
-  const isRelative = config.start_from == null ? !config.read_from_start : typeof config.start_from === "number";
+  const isRelative = config.start_from == null ? !readsFromStart(config) : typeof config.start_from === "number";
   const newest = isRelative || context.drain?.endsAtBacklog ? await newestId(client, stream) : START;
   const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
   const until = config.until == null ? newest : predecessor(`${Math.max(0, Date.parse(config.until))}`);

@@ -40,8 +40,8 @@ async function read(input: object): Promise<string[]> {
   return texts();
 }
 
-async function write({ redis_streams }: { redis_streams: RawConfig }, messages: Message[]) {
-  const context = fakeContext({ side: "output" });
+async function write({ redis_streams }: { redis_streams: RawConfig }, messages: Message[], drain?: object) {
+  const context = fakeContext({ side: "output", drain });
   const publisher = await plugin.endpoints!["redis_streams"]!.output!.open(schema.parse(redis_streams), context);
   try {
     return await publisher.send(batchOf(messages), context.signal);
@@ -51,11 +51,13 @@ async function write({ redis_streams }: { redis_streams: RawConfig }, messages: 
 }
 
 it.each([
-  [true, "failed"],
-  [false, "accepted"],
-])("a channel without subscribers: with drain %s, a message is %s", async (drain, type) => {
-  const { config } = copy.target!({ url: REDIS_URL, channel: uniqueName() }, requestOf({ drain }));
-  const outcomes = await write({ redis_streams: config }, [new Message("a")]);
+  [{}, {}, "failed"],
+  [{}, { require_subscriber: false }, "accepted"],
+  [undefined, {}, "accepted"],
+  [undefined, { require_subscriber: true }, "failed"],
+])("a channel without subscribers: with the drain %j and %j, a message is %s", async (drain, options, type) => {
+  const redis_streams = { url: REDIS_URL, channel: uniqueName(), ...options };
+  const outcomes = await write({ redis_streams }, [new Message("a")], drain);
   expect(outcomes?.[0]?.type ?? "accepted").toBe(type);
 });
 

@@ -4,6 +4,7 @@ import type { Plugin } from "@mqb/sdk";
 import { CollectingPublisher, fakePlugin, recordingLogger } from "@mqb/testkit";
 import { Redis } from "ioredis";
 import { afterAll, expect, onTestFinished } from "vitest";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import plugin from "../src/index.ts";
 
 export const REDIS_URL = process.env["MQB_TEST_REDIS_URL"] ?? "redis://127.0.0.1:26379";
@@ -32,7 +33,7 @@ export function testBridge(...plugins: Plugin[]) {
   // The wrapper keeps the sink open when a route reconnects.
   const publisher = { send: sink.send.bind(sink), close: async () => {} };
   const registry = createRegistry([plugin, fakePlugin({ collect: { publisher } }), ...plugins]);
-  const bridge = createBridge({ registry, log });
+  const bridge = createBridge({ registry, log, baseDir: temporaryBaseDir() });
   onTestFinished(async () => {
     sink.release();
     await bridge.stop();

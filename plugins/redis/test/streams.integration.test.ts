@@ -118,7 +118,7 @@ describe("pending entries", () => {
   });
 
   it("reports one that was trimmed while a sink held it only if it is not delivered", async () => {
-    const { stream, input, ids, pending } = await createStream(["delivered", "undelivered"]);
+    const { stream, input, pending } = await createStream(["delivered", "undelivered"]);
     const context = fakeContext();
     const consumer = await plugin.endpoints!["redis_streams"]!.input!.open(
       schema.parse(input().redis_streams),
@@ -131,7 +131,7 @@ describe("pending entries", () => {
     await first.commit();
     expect(await pending()).toBe(0);
     await consumer.close();
-    expect(context.log.at("warn")).toEqual([expect.stringMatching(`redelivered: ${ids[1]}$`)]);
+    expect(context.accounting.get("dropped")).toBe(1);
   });
 
   it("a drain leaves those of a live consumer alone and ends", async () => {
@@ -164,20 +164,43 @@ describe("pending entries", () => {
     const { drain, texts, log } = testBridge();
     await drain({ input: input({ consumer_name: "me", redelivery_timeout_ms: 300 }) });
     expect(texts()).toEqual(["a", "b"]);
-    expect(log.at("warn").filter((line) => line.includes("trimmed"))).toEqual([expect.stringContaining(ids[0]!)]);
+    expect(log.at("error")).toEqual([expect.stringContaining(`dropped message ${ids[0]}: `)]);
     expect(await pending()).toBe(0);
   });
 });
 
+it.each([
+  { read: 1, kept: 2, options: {} },
+  { read: 0, kept: 2, options: {} },
+  { read: 1, kept: 0, options: {} },
+  { read: 1, kept: 5, options: {} },
+  { read: 3, kept: 2, options: { delete_acked: true } },
+])("counts the unread entries that were trimmed, once: %j", async ({ read, kept, options }) => {
+  const { stream, input, add } = await createStream(range(read));
+  const { start, texts } = testBridge();
+  const drain = async () =>
+    (await (await start({ input: input(options), exit_on_empty: true })).done).accounting.dropped;
+  expect(await drain()).toBe(0);
+
+  await add(range(5, read));
+  await admin.xtrim(stream, "MAXLEN", kept);
+  expect([await drain(), await drain()]).toEqual([5 - kept, 0]);
+  expect(texts()).toEqual([...range(read), ...range(kept, read + 5 - kept)]);
+});
+
 describe("starting position", () => {
-  it("a new group starts after the existing entries, with a warning", async () => {
-    const { stream, add } = await createStream(["old"]);
+  it.each([
+    [{}, ["old", "new"]],
+    [{ read_from_start: false }, ["new"]],
+  ])("a new group with %j reads %j", async (options, expected) => {
+    const { stream, add } = await createStream(["trimmed", "old"]);
+    await admin.xtrim(stream, "MAXLEN", 1);
     const { start, sink, texts, log } = testBridge();
-    await start({ input: { redis: { url: REDIS_URL } } }, stream);
+    await start({ input: { redis: { url: REDIS_URL, ...options } } }, stream);
     await add(["new"]);
-    await sink.collected(1);
-    expect(texts()).toEqual(["new"]);
-    expect(log.at("warn")).toEqual([expect.stringContaining(`"mq-bridge-${stream}" skips the 1 existing`)]);
+    await sink.collected(expected.length);
+    expect(texts()).toEqual(expected);
+    expect([...log.at("warn"), ...log.at("error")]).toEqual([]);
   });
 
   it("warns that read_from_start does not rewind a group that skipped entries", async () => {

@@ -59,6 +59,13 @@ const ADJUSTMENTS: Record<string, Adjustment> = {
   506: addDocumentedId,
   507: addDocumentedId,
   509: addDocumentedId,
+  513({ results }) {
+    // A new group starts at the oldest entry, and gets a counter by which trimmed entries are noticed.
+    results.commands = results
+      .commands!.filter((one) => !one.startsWith('"XLEN"'))
+      .map((one) => one.replace('"$"', '"0"'));
+    Object.assign(results.groups!.groups[0]!, { entries_read: 0 });
+  },
   514({ results }) {
     // A subscriber reads after the id of the newest entry instead of `$`, so that a reconnect skips nothing.
     results.commands = results.commands!.filter((one) => !one.endsWith('"$"'));

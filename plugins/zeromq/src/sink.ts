@@ -175,7 +175,8 @@ class SocketWriter implements Writer<Outgoing> {
     try {
       await this.flushed;
       const socket = this.socket ?? (await this.open());
-      if (this.type === "pub" && !this.hasSent) await this.waitForSubscribers(signal);
+      const hasLostSubscribers = this.context.drain !== undefined && this.subscriptions === 0;
+      if (this.type === "pub" && (!this.hasSent || hasLostSubscribers)) await this.waitForSubscribers(signal);
       if (format === "json" && this.type !== "req") {
         await this.send(socket, [...records[0]!.prefix, toJsonArray(records.map(({ message }) => message))], signal);
         return undefined;

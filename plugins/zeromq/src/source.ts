@@ -1,4 +1,4 @@
-import { type ConnectorContext, type Message, pollSource } from "@mqb/sdk";
+import { errors, type ConnectorContext, type Message, pollSource } from "@mqb/sdk";
 import type { Pull, Router, Subscriber } from "zeromq";
 import { attach, type Client, destroy, wouldBlock } from "./client.ts";
 import { type Config, socketTypeOf, trustsPeers } from "./config.ts";
@@ -95,7 +95,11 @@ export const source = pollSource<Config, Client, Item>({
       }),
       capacity: config.internal_buffer_size,
       close() {
-        if (!router && socket.readable) log.warn(`${target} closes with unread messages, which ZeroMQ discards`);
+        // Their number is unknown: counting them would take further messages from the sender.
+        if (socket instanceof client.Pull && socket.readable) {
+          const reason = "ZeroMQ discards the unread messages of a socket that closes";
+          context.reportDropped("(unknown)", errors.MESSAGES_LOST({ target, reason }));
+        }
         return destroy(socket);
       },
     };

@@ -10,6 +10,7 @@ import { Kafka, type KafkaMessage, logLevel, Partitioners } from "kafkajs";
 import { connect, headers, ServiceError } from "nats";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
+import { temporaryBaseDir } from "../../../scripts/testing/base-dir.ts";
 import { PLUGINS } from "./routes.ts";
 
 const NATS_URL = process.env["MQB_TEST_NATS_URL"] ?? "";
@@ -68,7 +69,7 @@ async function tempFile(name: string, content: string): Promise<string> {
 
 function setup() {
   const log = recordingLogger();
-  const bridge = createBridge({ plugins: [...PLUGINS, dedup, lookup], log });
+  const bridge = createBridge({ plugins: [...PLUGINS, dedup, lookup], log, baseDir: temporaryBaseDir() });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
 
   const calls: string[] = [];

@@ -3,7 +3,7 @@ import { CODINGS, codingsOf } from "@mqb/codecs/content-encoding";
 import { BASIC_CHALLENGE, FOREIGN_ORIGIN, type Request, type Response, respondEarly } from "@mqb/net/http-listener";
 import type { SourceContext } from "./context.ts";
 import type { Entry, EntryQueue, OpenRequest, Owner } from "./entry.ts";
-import { Exchange } from "./exchange.ts";
+import { Exchange, mayHaveBody } from "./exchange.ts";
 import { StreamExchange } from "./stream-exchange.ts";
 
 interface Rejection {
@@ -136,8 +136,7 @@ export class Admission implements Owner {
         return { status: 401, text: "Unauthorized", headers: { "www-authenticate": BASIC_CHALLENGE } };
     }
     if (required?.areIn(headers) === false) return { status: 401, text: "Unauthorized" };
-    if (this.context.settings.ignoresProbes && PROBE_METHODS.has(request.method))
-      return { status: 200, text: CHALLENGE.exec(request.url ?? "")?.[1] ?? "OK" };
+    if (this.context.settings.ignoresProbes && PROBE_METHODS.has(request.method)) return probeResponse(request);
     if (request.httpVersionMajor < 1) return { status: 400, text: "HTTP/0.9 is not supported" };
     if (hasSeveralHosts(request.rawHeaders)) return { status: 400, text: "More than one Host header" };
     if (!streamable && Number(headers["content-length"] ?? 0) > maxBodyBytes) {
@@ -185,6 +184,20 @@ export class Admission implements Owner {
 }
 
 const ACCEPT_ENCODING = [...CODINGS].join(", ");
+
+/** A request with a query or a body is no health check. Confirming it would tell its sender that the data was stored. */
+function probeResponse(request: Request): Rejection {
+  const { headers, method, url = "" } = request;
+  const challenge = CHALLENGE.exec(url)?.[1];
+  // A browser's preflight has the URL of the request that follows it.
+  const isPreflight = method === "OPTIONS" && headers["access-control-request-method"] !== undefined;
+  const hasQuery = /\?./.test(url) && challenge === undefined && !isPreflight;
+  if (!hasQuery && (!mayHaveBody(request) || headers["content-length"] === "0"))
+    return { status: 200, text: challenge ?? "OK" };
+
+  const text = `The data of a ${method} request is not stored; use POST, or set ignore_probes=false on the listener`;
+  return { status: 405, text, headers: { allow: "POST, PUT, PATCH, DELETE" } };
+}
 
 /** Duplicate Host headers can be used to confuse proxies. */
 function hasSeveralHosts(raw: readonly string[]): boolean {

@@ -20,6 +20,7 @@ import type { Entry, EntryQueue } from "./entry.ts";
 /** In a handover, how long a request can take to arrive completely, while new ones wait; and how often that is checked. */
 const HANDOVER_MS = 5000;
 const HANDOVER_CHECK_MS = 10;
+const STOPPING = "The route is stopping";
 
 /** The source's registration on a listener. */
 export interface Registration {
@@ -36,9 +37,11 @@ export interface Registration {
  *
  * A complete request is in `queue`, then in a delivery of `delivered`, and gets one response: at the commit, when it times out,
  * or 503 when the consumer closes. The first `accepted` entries of the queue are within `bufferSize`; with `fire_and_forget`
- * they already have their response. After the listener fails, every `receive` rejects.
+ * they already have their response, so a route that stops reads them first, and any that remain at the close become dead letters.
+ * After the listener fails, every `receive` rejects.
  */
 export class HttpConsumer implements Consumer, EntryQueue {
+  readonly stopReceiving?: () => Promise<void>;
   private readonly context: SourceContext;
   private readonly clock: Clock;
   private readonly admission: Admission;
@@ -52,6 +55,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
   private gathering: NodeJS.Immediate | undefined;
   private failure: unknown;
   private handedOverAt: number | undefined;
+  private hasStopped = false;
   private closing: Promise<void> | undefined;
 
   constructor(context: SourceContext) {
@@ -59,6 +63,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
     this.clock = context.clock;
     this.changed = new Notifier(context.clock);
     this.admission = new Admission(context, this);
+    if (context.settings.fireAndForget) this.stopReceiving = async () => this.rejectNewRequests();
   }
 
   /** Must be called once, before the first request. */
@@ -82,7 +87,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
     while (this.failure === undefined) {
       const delivery = this.gather(max);
       if (delivery) return delivery;
-      if (this.isHandoverDone()) throw endOfInput();
+      if (this.hasStopped || this.isHandoverDone()) throw endOfInput();
       await this.changed.wait(signal, this.handedOverAt === undefined ? undefined : HANDOVER_CHECK_MS);
       if (signal.aborted || this.closing) return EMPTY_DELIVERY;
     }
@@ -97,7 +102,7 @@ export class HttpConsumer implements Consumer, EntryQueue {
 
   enqueue(entry: Entry): void {
     if (this.closing) {
-      entry.reject(503, "The route is stopping");
+      entry.reject(503, STOPPING);
       entry.discarded();
       return;
     }
@@ -143,18 +148,27 @@ export class HttpConsumer implements Consumer, EntryQueue {
     };
   }
 
+  /** A drain calls `stopReceiving` too, but a listener has no backlog, so its drain ends only when it is idle. */
+  private rejectNewRequests(): void {
+    if (!this.context.isStopping()) return;
+
+    this.hasStopped = true;
+    this.admission.close(STOPPING);
+    this.changed.notify();
+  }
+
   private async shutdown(): Promise<void> {
     this.changed.notify();
-    const text = "The route is stopping";
-    if (this.context.settings.fireAndForget && this.accepted > 0) this.context.lost(this.accepted);
+    const confirmed = this.context.settings.fireAndForget ? this.queue.slice(0, this.accepted) : [];
+    const unread = confirmed.filter((entry) => !entry.isCanceled).map((entry) => entry.message);
     for (const entry of [...this.queue, ...[...this.delivered].flatMap(({ entries }) => entries)]) {
-      entry.reject(503, text);
+      entry.reject(503, STOPPING);
       entry.discarded();
     }
     this.queue = [];
     this.delivered.clear();
-    this.admission.close(text);
-    await this.registration?.release();
+    this.admission.close(STOPPING);
+    await Promise.all([this.context.settleUnread(unread, this.target), this.registration?.release()]);
   }
 
   /** Whether no open request will be queued any more. */

@@ -2,7 +2,7 @@ import type { TLSSocket } from "node:tls";
 import type { Codings } from "@mqb/codecs/content-encoding";
 import type { MemoryBudget } from "@mqb/net/unstable";
 import type { Request } from "@mqb/net/http-listener";
-import type { Clock } from "@mqb/sdk";
+import type { Clock, Message } from "@mqb/sdk";
 import type { DroppedHeaders } from "../wire/headers.ts";
 import type { Responder } from "./responder.ts";
 import type { SourceSettings } from "./settings.ts";
@@ -16,8 +16,10 @@ export interface SourceContext {
   readonly clock: Clock;
   readonly tls: TlsInfoCache;
   readonly dropped: DroppedHeaders;
-  /** Reports requests that were acknowledged with 202 but will not be delivered. */
-  readonly lost: (count: number) => void;
+  /** Whether the route was told to stop. */
+  readonly isStopping: () => boolean;
+  /** Saves requests that were acknowledged with 202, but that the route will not read, as dead letters. */
+  readonly settleUnread: (messages: readonly Message[], target: string) => Promise<void>;
   /** Reports why the signature of a request was rejected. */
   readonly unverified: (problem: string) => void;
 }

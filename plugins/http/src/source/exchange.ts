@@ -84,8 +84,7 @@ export class Exchange implements Entry, MessageSource, OpenRequest {
   read(expectsContinue: boolean): void {
     if (!this.reserve(REQUEST_OVERHEAD_BYTES)) return;
     if (expectsContinue) this.response.writeContinue();
-    const { headers } = this.request;
-    if (headers["content-length"] === undefined && headers["transfer-encoding"] === undefined && !this.streamsBody()) {
+    if (!mayHaveBody(this.request)) {
       this.end();
       return;
     }
@@ -284,11 +283,13 @@ export class Exchange implements Entry, MessageSource, OpenRequest {
     if (!this.inRoute) this.reservation.release();
     this.owner.finished(this);
   }
+}
 
-  /** An HTTP/2 request can have a body without declaring a length. */
-  private streamsBody(): boolean {
-    return this.request.httpVersionMajor === 2 && !("stream" in this.request && this.request.stream.endAfterHeaders);
-  }
+/** Whether a body can follow the headers. In HTTP/2, no header has to announce it. */
+export function mayHaveBody(request: Request): boolean {
+  const { headers } = request;
+  if (headers["content-length"] !== undefined || headers["transfer-encoding"] !== undefined) return true;
+  return request.httpVersionMajor === 2 && !("stream" in request && request.stream.endAfterHeaders);
 }
 
 // Shared listeners: a closure per request would double its cost.

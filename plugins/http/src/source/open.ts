@@ -2,6 +2,7 @@ import { Codings } from "@mqb/codecs/content-encoding";
 import { holdPort } from "@mqb/net/unstable";
 import { openListener, reserveMount } from "@mqb/net/http-listener";
 import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
+import { settleBuffered } from "@mqb/sdk/unstable";
 import { checkStreamable } from "../check.ts";
 import type { HttpConfig } from "../config.ts";
 import { DroppedHeaders } from "../wire/headers.ts";
@@ -26,10 +27,6 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const settings = sourceSettings(config);
   const codings = new Codings();
   const dropped = new DroppedHeaders("a response", context);
-  const lost = (count: number): void => {
-    const text = `${count} request(s) that were acknowledged with 202 are lost: fire_and_forget does not wait for the route`;
-    context.log.warn(text);
-  };
   // Each of the few causes is logged once, because anyone can send such requests.
   const reported = new Set<string>();
   const unverified = (problem: string): void => {
@@ -53,7 +50,18 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const listener = shared.value;
   const { budget } = listener;
   const tls = new TlsInfoCache();
-  const consumer = new HttpConsumer({ settings, budget, codings, responder, clock, tls, lost, unverified, dropped });
+  const consumer = new HttpConsumer({
+    settings,
+    budget,
+    codings,
+    responder,
+    clock,
+    tls,
+    unverified,
+    dropped,
+    isStopping: () => context.closing()?.stopRequest !== undefined,
+    settleUnread: (messages, target) => settleBuffered(messages, `the listener on ${target}`, context),
+  });
   const path = mountPath(config.path);
   const method = config.method?.toUpperCase();
   try {

@@ -11,9 +11,10 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { isError } from "@mqb/sdk/unstable";
+import { bestEffort, isError } from "@mqb/sdk/unstable";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
+import { kafkaErrors } from "../errors.ts";
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { OUTPUT_TOPICS } from "../output-topics.ts";
 import { SOURCE_LINK } from "../source-link.ts";
@@ -26,7 +27,7 @@ import { logAssignment } from "./assignment-log.ts";
 import { ASSIGNED } from "./backlog.ts";
 import { type Commits, MemberCommits } from "./commits.ts";
 import { Fetcher, type FetchHost, pollHighWatermarks } from "./fetcher.ts";
-import { type ConsumerSettings, Generations } from "./generations.ts";
+import { type ConsumerSettings, commitsOffsets, Generations } from "./generations.ts";
 import { Membership } from "./membership.ts";
 import type { Partition, Segment } from "./partition.ts";
 import { TransactionInput, TransactionPositions } from "./positions.ts";
@@ -39,6 +40,7 @@ import { TransactionCommits } from "./transaction-commits.ts";
 
 const WARNED_ABOUT_TOMBSTONES = sessionKey("kafka tombstone warning");
 const LEAVE_TIMEOUT_MS = 1000;
+const REMOVE_TIMEOUT_MS = 5000;
 const FLUSH_TIMEOUT_MS = 800;
 
 /** Other producers of change events, such as Debezium, divide a table among the partitions by its key. */
@@ -105,6 +107,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.membership = new Membership(client, {
       subscription: this.subscription,
       groupId,
+      isSubscriber,
       options,
       session: context.session,
       signal: stopping.signal,
@@ -139,6 +142,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.settler = new Settler({
       ...parts,
       context,
+      commitsOffsets: commitsOffsets(settings),
       failure: () => this.failure,
       failed,
       onPartitionIdle: () => {
@@ -176,10 +180,15 @@ export class KafkaConsumer implements Consumer, FetchHost {
 
   /** Checks the topics and starts to join. A subscriber waits for its assignment, so that it misses no later record. */
   async open(signal: AbortSignal): Promise<void> {
-    await this.subscription.open(this.settings.isReadOnly);
+    const { storedGroup, topics, isReadOnly } = this.settings;
+    await this.subscription.open(isReadOnly, storedGroup);
+    // Otherwise the group waits for the session of a killed process to expire.
+    if (storedGroup)
+      await bestEffort(this.client.clock, REMOVE_TIMEOUT_MS, () => this.membership.member.removeMembers());
     // A transactional output decides itself when offsets are committed.
     if (this.commits instanceof MemberCommits) await this.generations.commitStart();
-    const running = this.settings.isReadOnly ? this.generations.observe() : this.generations.run();
+    await storedGroup?.add(topics);
+    const running = isReadOnly ? this.generations.observe() : this.generations.run();
     running.catch((error: unknown) => this.failed(error));
     const staleAfterMs = 2 * this.options.maxWaitMs;
     void pollHighWatermarks(this.client, this.assigned.partitions, staleAfterMs, this.stopping.signal);
@@ -246,10 +255,13 @@ export class KafkaConsumer implements Consumer, FetchHost {
     // Wherever the input started, the oldest remaining record skips the least.
     const reset = this.options.reset ?? "earliest";
     const offset = await resetOffset(this.client, partition, reset, this.options.readsCommitted, this.stopping.signal);
-    this.context.log.warn(
-      `offset ${position} of partition ${number} of "${topic}" is out of range; continuing at ${offset}`,
-      { topic, partition: number },
-    );
+    if (partition.isLost) return;
+
+    // One drop stands for the gap, because offsets do not tell how many records it had.
+    const gap = kafkaErrors.GAP({ topic, partition: number, offset: position, next: offset });
+    this.context.reportDropped(`${topic}/${number}@${position}`, gap);
+    // No record may follow, and the next run would then report the same gap.
+    this.settler.store(partition);
   }
 
   private begin(): void {
@@ -304,8 +316,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     this.notifyReceiver();
     this.generations.wake();
     this.membership.end("rebalance");
-    const storesOffsets = !this.settings.isSubscriber && !this.settings.isReadOnly;
-    if (storesOffsets && this.generations.hasJoined) await this.commits.flush(FLUSH_TIMEOUT_MS);
+    if (commitsOffsets(this.settings) && this.generations.hasJoined) await this.commits.flush(FLUSH_TIMEOUT_MS);
     this.commits.hold();
     if (this.link?.source === this.source) this.link.source = undefined;
     this.assigned.revokeAll();

@@ -12,14 +12,17 @@ import { findNewest } from "./newest.ts";
 import { LATEST, listOffsets, type TopicPartition } from "./offsets.ts";
 import { Partition } from "./partition.ts";
 import { findStartOffsets, isMovingStart, type Start, type StartOffset } from "./start-offsets.ts";
+import type { StoredGroup } from "./stored-group.ts";
 import type { Subscription } from "./subscription.ts";
 
 export interface ConsumerSettings {
   readonly topics: readonly string[];
   readonly groupId: string;
-  /** Positions are kept in the session instead of being committed. */
+  /** Set if the group id is generated, and kept across restarts. */
+  readonly storedGroup: StoredGroup | undefined;
+  /** It reads every partition, sends no replies, and keeps its positions in the session. */
   readonly isSubscriber: boolean;
-  /** The group id is configured, not generated. */
+  /** The group id is configured or stored, so the group may have offsets. */
   readonly startsAtGroupOffsets: boolean;
   /** A subscriber starts with this many of the newest records. */
   readonly newest: number | undefined;
@@ -35,6 +38,11 @@ export interface ConsumerSettings {
   readonly options: ConsumerOptions;
   /** How long a drain waits for its first assignment. */
   readonly drainJoinMs: number;
+}
+
+/** Whether settled offsets are committed to the group. */
+export function commitsOffsets({ isSubscriber, isReadOnly, storedGroup }: ConsumerSettings): boolean {
+  return !isReadOnly && (!isSubscriber || storedGroup !== undefined);
 }
 
 export interface GenerationsHost {
@@ -103,7 +111,7 @@ export class Generations {
    */
   async commitStart(): Promise<void> {
     const { settings, subscription, membership } = this.host;
-    if (settings.isSubscriber || settings.isReadOnly || !isMovingStart(settings.start)) return;
+    if (!commitsOffsets(settings) || !isMovingStart(settings.start)) return;
 
     const locations = await this.listPartitions(subscription.topics);
     if (locations.length === 0) return;
@@ -237,15 +245,14 @@ export class Generations {
     const pastEnd = await this.findPastEnd(startOffsets);
     for (const { topic, partition: number, position, end, isNew, incarnation } of startOffsets) {
       const partition = new Partition(topic, number, position, incarnation);
-      const isPastEnd = pastEnd.has(partition.key);
-      if (isPastEnd) await this.host.outOfRange(partition);
+      if (pastEnd.has(partition.key)) await this.host.outOfRange(partition);
       if (this.host.isStopped()) return;
 
       if (draining) partition.end = newestEnds?.get(partition.key) ?? end;
       partition.omitsNewer = settings.isReadOnly || newestEnds !== undefined;
       assigned.add(partition);
-      if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
-      else if ((isPastEnd || (isNew && isMovingStart(settings.start))) && !settings.isReadOnly) {
+      subscriberPositions?.set(partition.key, partition.settled);
+      if (isNew && isMovingStart(settings.start) && commitsOffsets(settings)) {
         // Commit the start offset, or a restart would skip the records that arrive before the first commit.
         partition.committed = -1;
         commits.add(partition);
@@ -277,7 +284,7 @@ export class Generations {
     const offsets = await findStartOffsets(client, locations, {
       groupId: settings.groupId,
       start: settings.start,
-      isAdded: (location) => subscription.isAdded(location),
+      isAdded: (location) => subscription.isAdded(location) || settings.storedGroup?.hasRead(location.topic) === true,
       incarnations,
       isRecreated: (topic) => subscription.isRecreated(topic),
       hasGroup: settings.startsAtGroupOffsets,

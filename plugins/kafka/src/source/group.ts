@@ -34,6 +34,8 @@ export type GenerationEnd = "rebalance" | "lost";
 
 export interface GroupSettings {
   readonly groupId: string;
+  /** Every member gets all partitions. A subscriber's group has several members if its route's folder was copied. */
+  readonly isSubscriber?: boolean;
   readonly subscription: { readonly topics: readonly string[] };
   readonly options: ConsumerOptions;
   /** Returns the current partition count of each topic. */
@@ -200,6 +202,16 @@ export class GroupMember {
     if (await bestEffort(this.client.clock, timeoutMs, () => this.sendLeave())) this.settings.saveMemberId("");
   }
 
+  /** Removes the current members from the group. One that is alive joins again. */
+  async removeMembers(): Promise<void> {
+    const { groupId } = this.settings;
+    const broker = await this.findCoordinator();
+    const { groups } = await broker.request<{
+      readonly groups: readonly { readonly members: readonly { readonly memberId: string }[] }[];
+    }>("DescribeGroups", { groupIds: [groupId] });
+    for (const { memberId } of groups[0]?.members ?? []) await broker.request("LeaveGroup", { groupId, memberId });
+  }
+
   private async sendLeave(): Promise<void> {
     const { groupId } = this.settings;
     // A pending join blocks its connection.
@@ -299,8 +311,10 @@ export class GroupMember {
       topics: decodeSubscription(memberMetadata),
     }));
     const subscribed = new Set(members.flatMap(({ topics }) => topics));
-    const assignments = assign(joined.groupProtocol as Strategy, members, await this.settings.counts([...subscribed]));
-    return [...assignments].map(([memberId, assignment]) => ({
+    const counts = await this.settings.counts([...subscribed]);
+    const sharing = this.settings.isSubscriber ? members.map((member) => [member]) : [members];
+    const assignments = sharing.flatMap((group) => [...assign(joined.groupProtocol as Strategy, group, counts)]);
+    return assignments.map(([memberId, assignment]) => ({
       memberId,
       memberAssignment: encodeAssignment(assignment),
     }));

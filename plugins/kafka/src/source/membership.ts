@@ -9,6 +9,7 @@ import type { Subscription } from "./subscription.ts";
 export interface MembershipSettings {
   readonly subscription: Pick<Subscription, "topics" | "refresh">;
   readonly groupId: string;
+  readonly isSubscriber: boolean;
   readonly options: ConsumerOptions;
   readonly session: Session;
   /** Aborts all waits. */
@@ -36,10 +37,11 @@ export class Membership {
   constructor(client: KafkaClient, settings: MembershipSettings) {
     this.client = client;
     this.settings = settings;
-    const { session, groupId, subscription, options } = settings;
+    const { session, groupId, isSubscriber, subscription, options } = settings;
     this.groupTopics = subscription.topics;
     this.member = new GroupMember(client, {
       groupId,
+      isSubscriber,
       subscription,
       options,
       counts: async (topics) => {

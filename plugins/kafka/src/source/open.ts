@@ -1,5 +1,5 @@
 import { startOf } from "./start-offsets.ts";
-import { type Consumer, errors, freshId, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
+import { type Consumer, errors, onAbort, type OpenContext, sessionKey } from "@mqb/sdk";
 import { stageConsumer } from "@mqb/sdk/unstable";
 import { createClient } from "../client/open.ts";
 import { type KafkaConfig, newestCount, topicsOf } from "../config.ts";
@@ -8,6 +8,7 @@ import { SOURCE_LINK } from "../source-link.ts";
 import { KafkaConsumer } from "./consumer.ts";
 import type { ConsumerSettings } from "./generations.ts";
 import { keyedChanges } from "./keyed-changes.ts";
+import { generateGroup, StoredGroup, storesGroup } from "./stored-group.ts";
 
 const DRAIN_JOIN_MS = 30_000;
 /** A unique group id that is stable across reconnects. */
@@ -26,11 +27,14 @@ export async function openConsumer(config: KafkaConfig, context: OpenContext): P
   const hasGroup = config.group_id != null;
   const keyFields = config.key_field?.split(",").map((name) => name.trim());
   const newest = newestCount(config);
+  const isRunningRoute = context.routeInput !== undefined && !context.readOnly;
+  const storedGroup = isRunningRoute && storesGroup(config, context) ? await StoredGroup.of(context) : undefined;
   const settings: ConsumerSettings = {
     topics: topicsOf(config, context.route),
-    groupId: config.group_id ?? context.session.ensure(SUBSCRIBER_GROUP, () => `event-sub-${freshId()}`),
+    groupId: config.group_id ?? storedGroup?.id ?? context.session.ensure(SUBSCRIBER_GROUP, generateGroup),
+    storedGroup,
     isSubscriber: !hasGroup || config.peek === true,
-    startsAtGroupOffsets: hasGroup,
+    startsAtGroupOffsets: hasGroup || storedGroup !== undefined,
     isReadOnly: context.readOnly === true || config.peek === true,
     newest,
     until: config.until ?? undefined,

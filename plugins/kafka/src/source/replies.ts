@@ -1,4 +1,4 @@
-import { codeOf, type Logger, type Message, type Metadata } from "@mqb/sdk";
+import { codeOf, type Message, type Metadata, type OpenContext } from "@mqb/sdk";
 import { ERROR_REPLY_KEY, groupBy } from "@mqb/sdk/unstable";
 import { errorName } from "../classify.ts";
 import type { KafkaClient } from "../client/client.ts";
@@ -22,16 +22,18 @@ export function hasReplyTopic(request: Metadata): boolean {
   return TOPIC.test(request.get(REPLY_TO) ?? "");
 }
 
+export type ReplyContext = Pick<OpenContext, "log" | "reportDropped">;
+
 /** Sends replies to the topics named by `reply_to`. */
 export class Replier {
   private readonly producer: Producer;
-  private readonly log: Logger;
+  private readonly context: ReplyContext;
   private readonly partitioner = partitionerOf("random");
 
-  constructor(client: KafkaClient, log: Logger) {
+  constructor(client: KafkaClient, context: ReplyContext) {
     // Every requester can read uncompressed records, whereas kafkajs needs a plugin for lz4.
     this.producer = new Producer(client, { ...producerOptions(null).options, compression: "none" });
-    this.log = log;
+    this.context = context;
   }
 
   /** Resolves when the brokers have confirmed every deliverable reply. */
@@ -39,9 +41,9 @@ export class Replier {
     const byTopic = groupBy(replies, ({ request }) => request.get(REPLY_TO));
     for (const [topic, group] of byTopic) {
       if (topic === undefined || topic === "") {
-        this.log.debug(`${group.length} replies have no ${REPLY_TO}`);
+        this.context.log.debug(`${group.length} replies have no ${REPLY_TO}`);
       } else if (TOPIC.test(topic)) await this.sendTo(topic, group);
-      else this.drop(truncate(topic), group.length, "the topic name is invalid");
+      else this.drop(truncate(topic), group, "the topic name is invalid");
     }
   }
 
@@ -57,7 +59,12 @@ export class Replier {
         await this.producer.write(topic, chunks, ({ positions }, written) => {
           if (written.type === "failed") failure ??= written.error;
           else if (written.type === "rejected" && positions.length > 1) rejected.push(positions);
-          else if (written.type === "rejected") this.drop(topic, 1, errorName(written.code));
+          else if (written.type === "rejected")
+            this.drop(
+              topic,
+              positions.map((position) => replies[position]!),
+              errorName(written.code),
+            );
         });
         parts = rejected.flatMap(halves);
       }
@@ -68,7 +75,7 @@ export class Replier {
     // The topic comes from a message, so retrying cannot help and must not block the route.
     const { NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED } = kafkaErrors;
     if ([NO_TOPIC, INVALID_TOPIC, NOT_AUTHORIZED, WRITE_REJECTED].some(({ code }) => code === codeOf(failure)))
-      this.drop(topic, replies.length, failure.message);
+      this.drop(topic, replies, failure.message);
     else throw failure;
   }
 
@@ -98,8 +105,9 @@ export class Replier {
     return chunks;
   }
 
-  private drop(topic: string, count: number, reason: string): void {
-    this.log.warn(`${count} replies to "${topic}" cannot be delivered: ${reason}`);
+  private drop(topic: string, replies: readonly Reply[], reason: string): void {
+    const error = kafkaErrors.REPLY_LOST({ topic, reason });
+    for (const { message } of replies) this.context.reportDropped(message.id, error);
   }
 }
 

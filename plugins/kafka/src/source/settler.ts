@@ -1,25 +1,19 @@
-import {
-  type Delivery,
-  type Disposition,
-  finishedPrefix,
-  firstNack,
-  type MessageBatch,
-  type OpenContext,
-  type Span,
-} from "@mqb/sdk";
+import { type Delivery, type Disposition, finishedPrefix, firstNack, type MessageBatch, type Span } from "@mqb/sdk";
 import type { KafkaClient } from "../client/client.ts";
 import type { AssignedPartitions } from "./assigned.ts";
 import type { Commits } from "./commits.ts";
 import type { Partition, Segment } from "./partition.ts";
-import { Replier, type Reply } from "./replies.ts";
+import { Replier, type Reply, type ReplyContext } from "./replies.ts";
 
 export interface SettlerHost {
   readonly client: KafkaClient;
-  readonly context: Pick<OpenContext, "log">;
+  readonly context: ReplyContext;
   readonly assigned: AssignedPartitions;
   readonly commits: Commits;
   /** A subscriber's settled offsets by partition key; undefined for a group member. */
   readonly subscriberPositions: Map<string, number> | undefined;
+  /** Whether settled offsets go to `commits`. */
+  readonly commitsOffsets: boolean;
   /** The failure that prevents further commits, if any. */
   readonly failure: () => { readonly error: unknown } | undefined;
   readonly failed: (error: unknown) => void;
@@ -61,7 +55,7 @@ export class Settler {
   private async settle(replies: readonly Reply[], advance: () => void): Promise<void> {
     const { host } = this;
     if (replies.length > 0) {
-      this.replier ??= new Replier(host.client, host.context.log);
+      this.replier ??= new Replier(host.client, host.context);
       await this.replier.send(replies).catch((error: unknown) => {
         host.failed(error);
         this.replyFailure ??= host.failure() ?? { error };
@@ -118,10 +112,11 @@ export class Settler {
     if (partition.inFlightCount === 0) this.host.onPartitionIdle();
   }
 
-  private store(partition: Partition): void {
-    const { commits, subscriberPositions } = this.host;
-    if (subscriberPositions) subscriberPositions.set(partition.key, partition.settled);
-    else if (partition.settled > partition.committed) commits.add(partition);
+  /** Stores the settled offset of a partition. */
+  store(partition: Partition): void {
+    const { commits, commitsOffsets, subscriberPositions } = this.host;
+    subscriberPositions?.set(partition.key, partition.settled);
+    if (commitsOffsets && partition.settled > partition.committed) commits.add(partition);
   }
 
   /** Returns the replies whose indices are not in `replied`, and adds those indices. */

@@ -9,12 +9,13 @@ import { SOURCE_LINK } from "../source-link.ts";
 import { partitionKey } from "../wire/produce.ts";
 import type { Incarnation } from "./incarnation.ts";
 import type { TopicPartition } from "./offsets.ts";
+import type { StoredGroup } from "./stored-group.ts";
 
 /** The partition count of each topic when the route started. */
 const INITIAL_PARTITIONS = sessionKey<ReadonlyMap<string, number>>("kafka initial partitions");
 /** The latest id of each topic that the route has seen, and whether it had another one before. */
 const TOPIC_IDS = sessionKey<Map<string, { readonly id: string; readonly isRecreated: boolean }>>("kafka topic ids");
-/** A subscriber's positions across reconnects. Its group stores no offsets. */
+/** A subscriber's positions across reconnects. They override the offsets of its group. */
 export const SUBSCRIBER_POSITIONS = sessionKey<Map<string, number>>("kafka subscriber positions");
 
 /** The topics that an input reads: those it names, and those that currently match its patterns. */
@@ -39,13 +40,14 @@ export class Subscription {
    * @throws `MQB_KAFKA_NO_TOPIC` if a named topic is missing, or if a drain has no topic to read. For a service, that is an
    * outage, because the producer may start later. In a drain or an inspection, the name is more likely misspelled.
    */
-  async open(isReadOnly: boolean): Promise<void> {
+  async open(isReadOnly: boolean, storedGroup?: StoredGroup): Promise<void> {
     const { session, drain, log } = this.context;
     const { infos, missing } = await this.lookUp();
     const counts = countsOf(infos);
 
     // Store the counts before waiting for a topic, so that its partitions count as added, and are read from their beginning.
     session.ensure(INITIAL_PARTITIONS, () => counts);
+    await storedGroup?.add(this.names.filter((name) => !infos.has(name)));
     if (missing) throw drain || isReadOnly ? missing : asEnvironmentFault(missing);
 
     for (const [topic, { id }] of infos) this.identify(topic, id);

@@ -13,11 +13,19 @@ type Context = ConnectorContext<NatsConfig, NatsClient>;
 /** An ephemeral consumer must outlast the delay between reconnects. */
 const INACTIVE_THRESHOLD_NANOS = 5 * 60 * 1e9;
 
+/** A durable consumer, and the state of its stream just before it was looked up. */
+export interface Durable {
+  readonly consumer: ConsumerInfo;
+  /** `undefined` if the user may not inspect it. */
+  readonly stream: StreamInfo | undefined;
+  readonly isNew: boolean;
+}
+
 /**
  * Finds or creates the stream and the durable consumer. An existing consumer keeps its settings and position, and must
  * agree with the options that are set explicitly.
  */
-export async function openDurable(streams: Streams, context: Context): Promise<ConsumerInfo> {
+export async function openDurable(streams: Streams, context: Context): Promise<Durable> {
   const { config } = context;
   const [stream, subject] = [required(config, "stream"), required(config, "subject")];
   const name = config.durable ?? durableName(stream, subject);
@@ -35,7 +43,7 @@ export async function openDurable(streams: Streams, context: Context): Promise<C
     },
   });
   logConsumerStart(context, name, found);
-  return found ? adopt(streams, context, found, info) : consumer;
+  return { consumer: found ? await adopt(streams, context, found, info) : consumer, stream: info, isNew: !found };
 }
 
 /** An omitted subject defaults to the route name. A named consumer that exists does not need one. */

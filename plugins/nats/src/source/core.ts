@@ -1,4 +1,4 @@
-import { type Message, type MqbError, pushSource } from "@mqb/sdk";
+import { errors, type Message, type MqbError, pushSource } from "@mqb/sdk";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
 import { HeaderCodec, toMessage } from "../convert.ts";
@@ -8,7 +8,6 @@ import { Replier } from "./replier.ts";
 
 const MAX_BUFFERED_MESSAGES = 65_536;
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
-const WARNING_INTERVAL_MS = 5000;
 
 /** Subscribes to a core NATS subject. There is no backpressure, so messages are dropped while the buffer is full. */
 export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
@@ -25,7 +24,7 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
   }),
   toMessage: (message) => message,
   async subscribe(context, inbox) {
-    const { client, config, clock, log, target } = context;
+    const { client, config, target } = context;
     const subject = required(config, "subject");
     const queue = config.subscriber_mode ? undefined : `mq-bridge-${required(config, "stream")}`;
     const codec = new HeaderCodec(context);
@@ -35,21 +34,22 @@ export const coreSource = pushSource<NatsConfig, NatsClient, Message>({
     const capacity = config.prefetch_count ?? MAX_BUFFERED_MESSAGES;
     let isFull = false;
     let dropped = 0;
-    let warnAt = -Infinity;
     let denied: MqbError | undefined;
 
-    function drop(): void {
+    const overflow = errors.MESSAGES_LOST(
+      { target, reason: "the receive buffer is full" },
+      { hint: "read from a JetStream stream, which waits for a slow target" },
+    );
+    function drop({ id }: Message): void {
       dropped += 1;
-      if (clock.monotonic() < warnAt) return;
-      warnAt = clock.monotonic() + WARNING_INTERVAL_MS;
-      log.warn(`the receive buffer of ${target} is full: ${dropped} messages dropped so far`, { dropped });
+      context.reportDropped(id, overflow);
     }
 
     const subscription = client.connection.subscribe(subject, {
       ...(queue && { queue }),
       callback(error, msg) {
         if (error) inbox.fail((denied ??= permissionDenied(target, { operation: "subscribe", subject })));
-        else if (isFull) drop();
+        else if (isFull) drop(toMessage(msg, options));
         else inbox.push(toMessage(msg, options));
       },
     });

@@ -1,4 +1,4 @@
-import { type ConnectorContext, type Message, Notifier, orAborted, type Poller, sessionKey } from "@mqb/sdk";
+import { type ConnectorContext, errors, type Message, Notifier, orAborted, type Poller, sessionKey } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
@@ -7,6 +7,7 @@ import { natsErrors, permissionDenied } from "../errors.ts";
 import { type Streams, unlessDenied } from "../streams.ts";
 import { fromStored, type StreamMessage } from "./browser.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
+import { Gaps } from "./gaps.ts";
 import { ConsumerPartition } from "./partition.ts";
 import { ConsumerPending, RecentAcks } from "./pending.ts";
 import { Puller } from "./pull.ts";
@@ -42,6 +43,7 @@ class SourceState {
   /** Messages that a closed connection could not return to the server, and when it closed. */
   orphans: readonly Received[] = [];
   orphanedAt = 0;
+  gaps: Gaps | undefined;
 }
 
 /**
@@ -58,9 +60,9 @@ export async function openConsumer(
   const { config, session } = context;
   const isFirstOpen = !session.has(STATE_KEY);
   const state = session.ensure(STATE_KEY, () => new SourceState());
-  const consumer = await (config.subscriber_mode
-    ? state.position.open(streams, context, snapshot)
-    : openDurable(streams, context));
+  const durable = config.subscriber_mode ? undefined : await openDurable(streams, context);
+  const consumer = durable?.consumer ?? (await state.position.open(streams, context, snapshot));
+  state.gaps = durable && (await Gaps.watch(context, streams, durable, state.gaps?.reached ?? 0));
   const partition = config.subscriber_mode ? undefined : await ConsumerPartition.open(streams, consumer, context);
   const trial = isFirstOpen ? await findTrialMessage(context, streams, consumer) : undefined;
 
@@ -180,6 +182,7 @@ class StreamPoller implements Poller<Received> {
     const minBacklog = drain ? 1 : MIN_LIVE_BACKLOG;
     const expectsMore = (): boolean => this.pending >= minBacklog && this.unsettled.size < this.capacity;
     const items = await this.puller.next(max, signal, expectsMore, drain ? DRAIN_POLL_MS : undefined);
+    await this.state.gaps?.verify();
     if (!this.reachedEnd || !this.context.config.subscriber_mode) return items;
     // No other reader needs the newer messages of an ephemeral consumer.
     return items.filter(({ sequence }) => sequence <= this.end);
@@ -303,7 +306,7 @@ class StreamPoller implements Poller<Received> {
     const { state, context } = this;
     this.stopListening();
     this.saveOrphans();
-    this.logLastDeliveries();
+    this.reportLastDeliveries();
     if (context.client.closed.aborted) return;
     this.pendingMessages?.close();
     await this.puller.stop();
@@ -327,6 +330,7 @@ class StreamPoller implements Poller<Received> {
     const { deliveries, sequence, storedAt, pending } = info;
     const receivedAt = this.context.clock.monotonic();
     this.pendingMessages?.onDelivery(info, info.consumerSequence);
+    this.state.gaps?.onDelivery(info);
 
     // Delivering a message a second time would put it after newer ones.
     if (this.recentAcks?.has(info)) {
@@ -410,13 +414,20 @@ class StreamPoller implements Poller<Received> {
     this.state.orphans = [];
   }
 
-  private logLastDeliveries(): void {
+  /** The server never sends these messages again, so only a route that reconnects can still deliver them. */
+  private reportLastDeliveries(): void {
+    const { context } = this;
     const sequences = this.state.orphans.filter((item) => this.isLastDelivery(item)).map(({ sequence }) => sequence);
     if (sequences.length === 0) return;
-    const { log } = this.context;
-    log.error(
-      `${sequences.length} unacknowledged messages of the stream ${this.consumer.stream_name} have reached the consumer's max_deliver; unless the route reconnects, republish the sequences ${sequences.slice(0, MAX_LOGGED_SEQUENCES).join(", ")}`,
-    );
+
+    const reason = `${sequences.length} unacknowledged messages of the stream ${this.consumer.stream_name} have reached the consumer's max_deliver`;
+    const hint = `republish the sequences ${sequences.slice(0, MAX_LOGGED_SEQUENCES).join(", ")}`;
+    if (context.closing()?.reason === "reconnect") {
+      context.log.error(`${reason}; unless the route reconnects, ${hint}`);
+      return;
+    }
+    const error = errors.MESSAGES_LOST({ target: context.target, reason: `${reason}; ${hint}` });
+    context.reportDropped(String(sequences[0]), error, sequences.length);
   }
 }
 
