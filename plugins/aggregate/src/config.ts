@@ -87,9 +87,8 @@ export const aggregateSchema = z
       .min(0, { error: "expected an integer of at least 0" })
       .nullish()
       .meta({
-        default: 1_000_000,
         description:
-          "States kept in memory per entry; 0 means no limit. Beyond it, the least recently used half is evicted, and reloaded on demand if there is a store",
+          "States kept in memory per entry; 0 means no limit. Beyond it, the least recently used half is evicted. They are reloaded on demand from the store, and without one restart from zero. Default: 1000000 with a store, otherwise 0",
       }),
     key: keySchema.nullish().meta(KEY_META),
     expression: expressionSchema.nullish().meta(EXPRESSION_META),
@@ -110,7 +109,6 @@ export const aggregateSchema = z
         examples: ["measured_at"],
       }),
     on_error: z.enum(["drop", "fail", "skip"]).nullish().meta({
-      default: "drop",
       description:
         "What happens to a message that cannot be aggregated. On an input `drop` drops it (if unset, the route's `on_error` applies) and `fail` nacks it; on an output both fail it permanently. `skip` lets it pass without the entries that cannot be computed",
     }),

@@ -57,7 +57,7 @@ export const aggregate = defineMiddleware({
   input: inputStage(async (settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
-    const continues = skips || context.deadLetters !== undefined || requeuesInvalid(onError, context);
+    const continues = skips || context.hasDeadLetter || requeuesInvalid(onError, context);
     const { accounting } = context;
     const stops = !continues && !accounting.requests?.responds && accounting.stopsAtInvalid(onError);
     return new AggregateInput(await open(settings, context, stops), onError, context);
@@ -69,7 +69,8 @@ export const aggregate = defineMiddleware({
   check,
   commands: {
     copy: copyDefaults,
-    state: ({ store, consistency }: AggregateSettings) => ({
+    state: ({ store, table, consistency }: AggregateSettings) => ({
+      namesTableAfterRoute: store != null && table == null && isLocalStore(store),
       store: consistency === "single_writer" ? undefined : (store ?? undefined),
       consequence: "each process aggregates only its own messages",
     }),
@@ -87,7 +88,9 @@ function copyDefaults(written: unknown, { state }: StepRequest): unknown {
 
 async function open(settings: AggregateSettings, context: OpenContext, stopsAtInvalid = false): Promise<Mode> {
   const { store, consistency, on_error, read_only, max_keys } = settings;
-  const [onError, readOnly, max] = [on_error ?? "drop", read_only ?? false, max_keys ?? MAX_KEYS];
+  const [onError, readOnly] = [on_error ?? "drop", read_only ?? false];
+  // Without a store, an evicted total would restart from zero.
+  const max = max_keys ?? (store == null ? 0 : MAX_KEYS);
   const rethrow = (error: MqbError): never => {
     throw error;
   };

@@ -20,7 +20,7 @@ import {
   type StageCall,
   type StageResult,
 } from "@mqb/sdk";
-import { asError, backoffDelay, type OnError } from "@mqb/sdk/unstable";
+import { asError, backoffDelay, type OnError, settleNacked } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
 import type { Result } from "./result.ts";
@@ -39,8 +39,8 @@ const UNHEALTHY_ATTEMPTS = 3;
  * Whether invalid messages are nacked while the route continues, as REFERENCE specifies for `on_error: fail` with a broker.
  * A bounded source would never get past them, so there the route stops.
  */
-export function requeuesInvalid(onError: OnError | undefined, { below, deadLetters }: InputContext): boolean {
-  if (deadLetters) return false;
+export function requeuesInvalid(onError: OnError | undefined, { below, hasDeadLetter }: InputContext): boolean {
+  if (hasDeadLetter) return false;
   return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
 }
 
@@ -80,7 +80,7 @@ export class AggregateInput implements Stage {
     try {
       aggregated = await this.mode.run(batch);
     } catch (error) {
-      return this.nackAll(batch.length, read, asError(error));
+      return await this.nackAll(batch, read, asError(error));
     }
     this.reporter.report(aggregated);
     const { rejected, stored } = aggregated;
@@ -165,13 +165,14 @@ export class AggregateInput implements Stage {
   }
 
   /** Nacks the whole batch after a store failure. */
-  private nackAll(length: number, read: number, error: Error): StageResult {
-    const { accounting, below, drain } = this.context;
+  private async nackAll(batch: MessageBatch, read: number, error: Error): Promise<StageResult> {
+    const { length } = batch;
     // The route handles failed drains and unreadable states.
     if (kindOf(error, "permanent") !== "retryable") throw error;
-    if (drain) throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
+    if (this.context.drain)
+      throw commonErrors.UNAVAILABLE({ target: "the state store of aggregate" }, { cause: error });
     const isNew = this.recordNoProgress(read, error.message);
-    accounting.settle(below.redelivery === "none" ? "dropped" : "nacked", length);
+    await settleNacked(batch, error, this.context);
     this.reporter.failed(error, length, isNew);
     return { ...NO_MESSAGES, counted: true, onCommit: () => new Array<Disposition>(length).fill(nack(error)) };
   }

@@ -27,7 +27,7 @@ const route = bridge.route("r", {
     middlewares: middlewares["input"] ?? [],
   },
   output: {
-    file: { path: "out.jsonl", format: "raw" },
+    file: { path: "out.jsonl", format: "raw", fsync: "batch" },
     middlewares: [{ delay: { delay_ms: 3 } }, ...(middlewares["output"] ?? [])],
   },
 });

@@ -68,9 +68,9 @@ describe.each(Object.entries(MODES))("aggregate in a route, %s", (_, mode) => {
     expect(await dir.read("dlq.jsonl")).toBe(lines("dead"));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      rejected: ROWS / 10,
+      rejected: 0,
       delivered: sent.length,
-      deadLettered: received.length - sent.length,
+      deadLettered: ROWS - sent.length,
       inFlight: 0,
     });
   });

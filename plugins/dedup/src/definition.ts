@@ -35,9 +35,6 @@ import { Table } from "./table/table.ts";
 /** The keys in a store that processes share. */
 const SHARED_FORMAT = new StoredFormat(1);
 
-/** The default `max_keys` of a memory store. */
-const MAX_KEYS = 1_000_000;
-const COPY_MAX_KEYS = 20_000_000;
 const COPY_TTL_SECONDS = 86_400;
 /** Marks a memory store that belongs to one step, and ends with its run. */
 const STEP_PREFIX = "mqb-step-";
@@ -90,7 +87,7 @@ function copyDefaults(written: unknown, { state }: StepRequest): unknown {
   if ((options["sled_path"] ?? options["store"]) != null) return options;
 
   const { name, path } = state([options["key"]].flat());
-  return { ...options, store: path ?? `memory:${STEP_PREFIX}${name}?max_keys=${COPY_MAX_KEYS}` };
+  return { ...options, store: path ?? `memory:${STEP_PREFIX}${name}` };
 }
 
 async function open(settings: DeduplicationSettings, context: MiddlewareContext<InputCapabilities>): Promise<Stage> {
@@ -152,7 +149,7 @@ function openMemory(
   { local, log, session }: MiddlewareContext<InputCapabilities>,
 ): Opened {
   const create = (): KeyStore => {
-    const table = new Table<StoredReply | Message>(maxKeys ?? MAX_KEYS);
+    const table = new Table<StoredReply | Message>(maxKeys);
     table.onEvicted = () => {
       table.onEvicted = undefined;
       log.warn(

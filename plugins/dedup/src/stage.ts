@@ -13,7 +13,7 @@ import {
   type Stage,
   type StageResult,
 } from "@mqb/sdk";
-import { within } from "@mqb/sdk/unstable";
+import { settleNacked, within } from "@mqb/sdk/unstable";
 import { closedError, errors } from "./errors.ts";
 import type { KeyHash } from "./key/hash.ts";
 import type { KeyReader } from "./key/reader.ts";
@@ -201,16 +201,7 @@ export class Deduplicator implements Stage {
         nacked.push(at);
       }
     }
-    if (!this.closing.signal.aborted) this.count(deduplicated, nacked, batch);
-  }
-
-  /** `nacked` lists the nacked duplicates, which are lost if the source does not redeliver. */
-  private count(deduplicated: number, nacked: readonly number[], batch: MessageBatch): void {
-    const { accounting, below } = this.context;
-    accounting.settle("deduplicated", deduplicated);
-    const redelivers = below.redelivery !== "none";
-    if (redelivers) accounting.settle("nacked", nacked.length);
-    else if (nacked.length > 0) accounting.drop(nacked.length, batch.id(nacked[0]!), errors.FIRST_FAILED({}));
+    if (!this.closing.signal.aborted) await settleDuplicates(deduplicated, nacked, batch, this.context);
   }
 
   /** Resolves when all reservations are settled, on timeout, or on close. */
@@ -231,6 +222,17 @@ export class Deduplicator implements Stage {
 export function warnMissingKeys(count: number, total: number, { log, session }: DeduplicationContext): void {
   const text = `${count} of ${total} messages lack a value of the deduplication key, so their message id is used`;
   log[session.first(WARNED_KEYLESS) ? "warn" : "debug"](text);
+}
+
+/** Counts the duplicates that have waited for a first message. `nacked` has the indices of those whose first message failed. */
+export async function settleDuplicates(
+  deduplicated: number,
+  nacked: readonly number[],
+  batch: MessageBatch,
+  context: DeduplicationContext,
+): Promise<void> {
+  context.accounting.settle("deduplicated", deduplicated);
+  if (nacked.length > 0) await settleNacked(batch.select(Uint32Array.from(nacked)), errors.FIRST_FAILED({}), context);
 }
 
 /** Returns the indexes `0..count` in an array of `length`. */

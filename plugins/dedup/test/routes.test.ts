@@ -102,7 +102,9 @@ describe("with a redelivering queue and a sink that fails at random", () => {
       return randomBelow(4) === 0 ? new MqbError("MQB_TEST_BUSY", "retryable", "busy") : undefined;
     });
     const fakes = fakePlugin({ sink: { publisher: () => sink } });
-    const bridge = createBridge({ registry: createRegistry([standard, plugin, fakes]), drainIdleMs: 50 });
+    await using dir = await TempDir.create();
+    const registry = createRegistry([standard, plugin, fakes]);
+    const bridge = createBridge({ registry, baseDir: dir.path, drainIdleMs: 50 });
     const queue = await bridge.openPublisher({ memory: { topic: "q", capacity: 10_000 } });
     const sent = Array.from({ length: 600 }, () => `key ${randomBelow(150)}`);
     for (let at = 0; at < sent.length; at += 20) {
@@ -124,7 +126,7 @@ describe("with a redelivering queue and a sink that fails at random", () => {
     expect(new Set([...arrived, ...rejectedKeys])).toEqual(new Set(sent));
     const { received, inFlight, ...settledCounts } = accounting;
     expect([received, inFlight]).toEqual([Object.values(settledCounts).reduce((sum, count) => sum + count, 0), 0]);
-    expect([accounting.delivered, accounting.dropped]).toEqual([arrived.length, rejectedKeys.size]);
+    expect([accounting.delivered, accounting.deadLettered]).toEqual([arrived.length, rejectedKeys.size]);
     await queue.close();
   });
 });

@@ -171,6 +171,30 @@ describe("keys in a shared store", () => {
     const connectionNack = { type: "nack", error: { kind: "connection" } };
     expect(await source.deliveries[0]!.committed).toMatchObject([connectionNack, connectionNack]);
   });
+
+  it("that cannot be queried save the batch as dead letters if its source cannot redeliver", async () => {
+    const store = new FakeStateStore(new FakeClock());
+    const letters: string[] = [];
+    const { source, consumer, context } = await open(
+      { store: STORE },
+      {
+        openStore: async () => store,
+        below: { redelivery: "none" },
+        deadLetters: {
+          async write(_step, failures) {
+            letters.push(...failures.map(({ message }) => message.text()));
+            return failures.map(({ error }) => ({ type: "dead_lettered", error }));
+          },
+        },
+      },
+    );
+    context.accounting.receive(2);
+    source.push(messagesOf("a", "b"));
+    store.fail(new Error("gone"));
+    await consumer.receive(10, NEVER);
+    expect(letters).toEqual(["a", "b"]);
+    expect(context.accounting.snapshot()).toMatchObject({ deadLettered: 2, dropped: 0, inFlight: 0 });
+  });
 });
 
 describe("as a middleware", () => {

@@ -130,7 +130,7 @@ describe("an encrypted file", () => {
     expect(await readFile(dir.file(settings.path))).toEqual(before);
   });
 
-  it("logs a warning when appending to a truncated file", async () => {
+  it("cannot be appended to if it is truncated", async () => {
     await using dir = await TempDir.create();
     const settings = { path: "out.enc", format: "raw", encryption: { ...encryption, cipher: CIPHERS[0], key_id: "k" } };
     const context = () => fakeContext({ baseDir: dir.path, side: "output", path: "output", plugins: [plugin] });
@@ -142,10 +142,10 @@ describe("an encrypted file", () => {
     const bytes = await write(dir, settings);
     expect(await opened()).toEqual([]);
     await truncate(dir.file("out.enc"), bytes.length - 1);
-    expect(await opened()).toEqual([expect.stringMatching(/^out\.enc was cut off within an encrypted frame: /)]);
+    await expect(opened()).rejects.toThrow("was cut off within an encrypted frame");
     await appendFile(dir.file("out.enc"), bytes.subarray(-1));
     await appendFile(dir.file("out.enc"), bytes.subarray(0, 5));
-    expect(await opened()).toHaveLength(1);
+    await expect(opened()).rejects.toThrow("was cut off within an encrypted frame");
   });
 
   it("is distinguished from a plain file", async () => {

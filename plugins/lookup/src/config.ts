@@ -95,7 +95,7 @@ export const lookupSchema = z
     }),
     on_error: z.enum(["reject", "fail", "drop", "write_null", "leave_out"]).nullish().meta({
       description:
-        "When a lookup failed. `reject` fails the message, so that a dlq or the route's `on_error` applies; `fail` stops the route and `drop` drops the message, if the failure is permanent; `write_null` and `leave_out` continue, with the reason in the metadata key `lookup.error`. Default: `write_null` for a write that the database rejected, otherwise `reject`",
+        "When a lookup failed. `reject` fails the message, so that a dlq or the route's `on_error` applies; `fail` stops the route and `drop` drops the message, if the failure is permanent; `write_null` and `leave_out` continue, with the reason in the metadata key `lookup.error`. Default: `reject`",
     }),
   })
   .meta({

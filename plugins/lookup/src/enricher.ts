@@ -1,12 +1,12 @@
 import { type BatchFields, compileBatchFields, type FieldPath, formatPath, type JsonPath } from "@mqb/json";
-import { codeOf, errors as commonErrors, describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
+import { describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { isNotAttempted } from "@mqb/sdk/unstable";
 import type { Gate, LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
 import { EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
-import { type Failure, isFailure, NULL, type ResultOrFailure } from "./result.ts";
+import { isFailure, NULL, type ResultOrFailure } from "./result.ts";
 import { type LocatedTargets, TargetFields } from "./target-fields.ts";
 
 export interface Lookup {
@@ -103,7 +103,7 @@ export class Enricher {
     }
 
     const error = failed ? mostSevere(results) : undefined;
-    const action = failed ? this.actionFor(results, error) : undefined;
+    const action = failed ? this.actionFor(error) : undefined;
     const missing = results.findIndex((result) => !isFailure(result) && !result.found);
     if (action === "reject") enriched.fail(index, error);
     else if (action !== "fail" && missing >= 0 && on_missing === "fail") {
@@ -132,20 +132,14 @@ export class Enricher {
   }
 
   /** Returns the value of `on_error` that applies to a message. `error` is the most severe of its failures. */
-  private actionFor(results: readonly ResultOrFailure[], error: unknown): NonNullable<Policies["on_error"]> {
+  private actionFor(error: unknown): NonNullable<Policies["on_error"]> {
     const { on_error } = this.policies;
     const kind = kindOf(error, "retryable");
     if (kind === "config") return "reject";
     if (on_error === "write_null" || on_error === "leave_out") return on_error;
     // An outage would fail any message, so `drop` and `fail` do not apply to it.
-    if (kind !== "permanent") return "reject";
-    // REFERENCE, "Writing lookups": a message whose write is rejected gets `null`.
-    return on_error ?? (results.filter(isFailure).every(isRejectedWrite) ? "write_null" : "reject");
+    return kind === "permanent" ? (on_error ?? "reject") : "reject";
   }
-}
-
-function isRejectedWrite({ error }: Failure): boolean {
-  return codeOf(error) === commonErrors.LOOKUP_WRITE_REJECTED.code;
 }
 
 /** Returns the indexes of the messages that can hold the results. No request is sent for the others. */

@@ -46,7 +46,7 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
       },
     });
     await bridge.start();
-    // Drops by an input lookup are reported like drops by the sink, so the run ends as failed.
+    // What an input lookup rejects goes to the letter file of the route, so the run ends as failed.
     expect(await route.done).toMatchObject({
       outcome: "completed",
       drops: [{ code: "MQB_REJECTED", count: rows.filter((_, n) => (n % 100) % 7 === 0).length }],
@@ -62,9 +62,9 @@ describe.each([1, 8])("lookups in routes with concurrency %i", (concurrency) => 
     expect(await dir.read("dlq.jsonl")).toBe(missing.map(({ row }) => `${row},"in":null}\n`).join(""));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      rejected: ROWS - known.length,
+      rejected: 0,
       delivered: good.length,
-      deadLettered: missing.length,
+      deadLettered: ROWS - known.length + missing.length,
       inFlight: 0,
     });
   });

@@ -8,7 +8,7 @@ export const scheduleErrors = defineErrors("MQB_SCHEDULE", {
   }),
   RUN_DROPPED: errorRow<{ count: number; cause: string }>({
     kind: "permanent",
-    message: ({ count, cause }) => `the run dropped ${count} messages: ${cause}`,
-    hint: "to save such messages, add a dead_letter to the route",
+    message: ({ count, cause }) => `the run did not deliver ${count} messages: ${cause}`,
+    hint: "for a run that succeeds despite such messages, add a dead_letter to the route",
   }),
 });

@@ -7,12 +7,13 @@ export function addTotals(first: Totals, second: Totals): Totals {
   const accounting = { ...first.accounting };
   for (const name of Object.keys(accounting) as (keyof AccountingSnapshot)[])
     accounting[name] += second.accounting[name];
-  const drops = new Map(first.drops.map((drop) => [drop.code, drop]));
+  const keyOf = ({ code, saved }: Totals["drops"][number]): string => `${code} ${saved}`;
+  const drops = new Map(first.drops.map((drop) => [keyOf(drop), drop]));
   for (const drop of second.drops) {
-    const earlier = drops.get(drop.code);
+    const earlier = drops.get(keyOf(drop));
     // The sum is tolerated only if both parts are.
     const kept = earlier && !earlier.tolerated ? earlier : drop;
-    drops.set(drop.code, { ...kept, count: drop.count + (earlier?.count ?? 0) });
+    drops.set(keyOf(drop), { ...kept, count: drop.count + (earlier?.count ?? 0) });
   }
   return { accounting, drops: [...drops.values()] };
 }

@@ -60,7 +60,8 @@ async function cluster() {
     const route = bridge.route<unknown>(
       "r",
       { ...config, schedule: { cron: "* * * * *", store: "shared:", ...schedule } },
-      run,
+      // The fake clock would not wait for the write of a dead letter to a real disk.
+      { letterFile: false, ...run },
     );
     await route.start();
     return Object.assign(self, { route, log, status: () => route.status() });

@@ -48,7 +48,7 @@ const options = z.strictObject({
       "Encoding Protobuf: the full name of the message type. Default: the metadata `mqb.schema.type` if the schema defines that type, otherwise the first one.",
   }),
   map_entries: z.enum(["count", "skip", "unknown"]).nullish().meta({
-    default: "count",
+    default: "unknown",
     description:
       "Protobuf source with `map<>` fields: whether message indexes count each map as a nested type (Python) or not (Java). With `unknown`, a message fails if its type depends on this.",
   }),

@@ -63,16 +63,14 @@ describe("Protobuf message indexes", () => {
     expect(await encode('{"cents":5}', { schema_id: id, message_name: "Outer.Paid" })).toBe(framed("0400020805"));
   });
 
-  it("count a map field of the source, unless map_entries says otherwise", async () => {
+  it("are invalid if a map field of the source makes them ambiguous, unless map_entries is set", async () => {
     const { id, framed } = register("PROTOBUF", SOURCE);
     const paid = { schema_id: id, message_name: "Outer.Paid" };
-    await expect(decode(framed("0400020805"), { map_entries: "unknown" })).rejects.toThrow(
-      /^permanent.*Paid or Outer.Refunded.*map_entries/,
-    );
-    await expect(encode('{"cents":5}', { ...paid, map_entries: "unknown" })).rejects.toThrow(/^permanent.*map_entries/);
-    expect((await decode(framed("0400020805"))).text()).toBe('{"cents":5}');
+    await expect(decode(framed("0400020805"))).rejects.toThrow(/^permanent.*Paid or Outer.Refunded.*map_entries/);
+    await expect(encode('{"cents":5}', paid)).rejects.toThrow(/^permanent.*map_entries/);
+    expect((await decode(framed("0400020805"), { map_entries: "count" })).text()).toBe('{"cents":5}');
     expect((await decode(framed("0400020805"), { map_entries: "skip" })).text()).toBe('{"refund":5}');
-    expect(await encode('{"cents":5}', paid)).toBe(framed("0400020805"));
+    expect(await encode('{"cents":5}', { ...paid, map_entries: "count" })).toBe(framed("0400020805"));
     expect(await encode('{"cents":5}', { ...paid, map_entries: "skip" })).toBe(framed("0400000805"));
   });
 

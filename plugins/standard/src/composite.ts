@@ -84,11 +84,7 @@ export function statusWith(inner: Consumer | Publisher, details: Readonly<Record
 }
 
 /** Combines the statuses of child endpoints, keyed by configuration path. */
-export function combineStatuses(
-  kind: string,
-  parts: ReadonlyMap<string, Publisher>,
-  details: Readonly<Record<string, unknown>> = {},
-): EndpointStatus {
+export function combineStatuses(kind: string, parts: ReadonlyMap<string, Publisher>): EndpointStatus {
   const statuses = new Map([...parts].map(([name, part]) => [name, innerStatus(part)]));
   const all = [...statuses.values()];
   const error = all.find((item) => item.error !== undefined)?.error;
@@ -98,7 +94,7 @@ export function combineStatuses(
     target: `${kind}: ${all.map((item) => item.target).join(", ")}`,
     ...(pending.length > 0 ? { pending: pending.reduce((sum, item) => sum + item) } : {}),
     ...(error === undefined ? {} : { error }),
-    details: { ...details, [kind]: Object.fromEntries(statuses) },
+    details: { [kind]: Object.fromEntries(statuses) },
   };
 }
 

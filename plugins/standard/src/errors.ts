@@ -116,9 +116,10 @@ export const errors = defineErrors("MQB_STANDARD", {
     message: () => "weak_join discarded a group that was incomplete at its timeout",
     hint: "raise timeout_ms, or set on_timeout: fire",
   }),
-  JOIN_SUPERSEDED: errorRow<None>({
+  JOIN_BINARY: errorRow<None>({
     kind: "permanent",
-    message: () => "weak_join keeps only the last message of a branch, and this group had several",
+    message: () => "weak_join builds JSON, which cannot hold this payload: it is not valid UTF-8",
+    hint: "decode or convert the payload in an earlier step",
   }),
   PART_OUTCOMES: errorRow<{ path: string; sent: number; got: number }>({
     kind: "connection",

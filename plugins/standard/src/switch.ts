@@ -7,9 +7,8 @@ import {
   Diagnostics,
   type EndpointConfig,
   type EndpointStatus,
+  errors,
   failed,
-  FILTERED,
-  type Logger,
   type MessageBatch,
   type MessageEffects,
   type OpenContext,
@@ -39,6 +38,7 @@ import {
   sendParts,
 } from "./composite.ts";
 
+const TARGET = "the switch";
 const FORMS_HINT =
   "for conditions write when: [{ if: EXPRESSION, to: ENDPOINT }]; for the values of metadata_key, cases: { VALUE: ENDPOINT }";
 
@@ -74,7 +74,7 @@ export const switchSchema = z
       .meta({ description: "Conditions and their destinations, in evaluation order.", "x-mqb-type-hint": FORMS_HINT }),
     lenient: lenientField,
     default: z.unknown().optional().meta({
-      description: "Destination for unmatched messages. Without it, they are dropped with a warning.",
+      description: 'Destination for unmatched messages. Without it, they are invalid. `"null:"` discards them.',
       "x-mqb-endpoint": "output",
     }),
   })
@@ -152,20 +152,20 @@ function effects(
     const selectsBy = (when ?? []).flatMap((item) => expressionsOf(context).reads(item.if, { lenient }));
     return { selectsBy, removesMessages: fallback === undefined };
   }
-  // Without a default, every message that lacks the key would be discarded.
+  // Without a default, every message that lacks the key would be invalid.
   return { selectsBy: [`metadata:${key}`], requires: fallback === undefined ? [`metadata:${key}`] : [] };
 }
 
 async function open(settings: SwitchSettings, context: OpenContext): Promise<SwitchPublisher> {
-  const { clock, log } = context;
+  const { clock, stopsAtFailure = false } = context;
   const router = routerOf(settings, () => expressionsOf(context));
   const children = destinationsOf(settings);
   const opened = await openPublishers(
     children.map(({ endpoint, path }) => context.nested.openPublisher(endpoint, path)),
   );
   const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
-  const watch = FieldWatch.of("the switch", router.references, context);
-  return new SwitchPublisher({ router, destinations, clock, log, watch });
+  const watch = FieldWatch.of(TARGET, router.references, context);
+  return new SwitchPublisher({ router, destinations, clock, watch, stopsAtFailure });
 }
 
 /** Compiles every expression and reports errors at its configuration path. */
@@ -181,8 +181,9 @@ interface SwitchSetup {
   /** By configuration path, in router order. */
   readonly destinations: ReadonlyMap<string, Publisher>;
   readonly clock: Clock;
-  readonly log: Logger;
   readonly watch: FieldWatch;
+  /** See `OpenContext.stopsAtFailure`. */
+  readonly stopsAtFailure: boolean;
 }
 
 type Split = Exclude<Routed, { readonly all: number }>;
@@ -192,8 +193,6 @@ class SwitchPublisher implements Publisher {
   private readonly setup: SwitchSetup;
   private readonly paths: readonly string[];
   private readonly publishers: readonly Publisher[];
-  private unmatched = 0;
-  private nextWarningAt = 1;
 
   constructor(setup: SwitchSetup) {
     this.setup = setup;
@@ -206,8 +205,7 @@ class SwitchPublisher implements Publisher {
     const routed = this.setup.router.route(batch);
     if (!("all" in routed)) return this.sendEach(batch, routed, signal);
     if (routed.all !== NO_DESTINATION) return this.publishers[routed.all]!.send(batch, signal);
-    this.drop(batch.length);
-    return new Array<Outcome>(batch.length).fill(FILTERED);
+    return new Array<Outcome>(batch.length).fill(this.unmatched());
   }
 
   flush(): Promise<void> {
@@ -220,11 +218,13 @@ class SwitchPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    return combineStatuses("switch", this.setup.destinations, { unmatched: this.unmatched });
+    return combineStatuses("switch", this.setup.destinations);
   }
 
   private async sendEach(batch: MessageBatch, { perMessage, failed: unevaluated = [] }: Split, signal: AbortSignal) {
-    const groups = groupByDestination(perMessage, this.publishers.length);
+    const firstInvalid = this.setup.stopsAtFailure ? perMessage.indexOf(NO_DESTINATION) : -1;
+    const end = firstInvalid < 0 ? batch.length : firstInvalid + 1;
+    const groups = groupByDestination(perMessage.subarray(0, end), this.publishers.length);
     const whole = groups.findIndex((positions) => positions.length === batch.length);
     if (whole >= 0) return this.publishers[whole]!.send(batch, signal);
     const used = groups.flatMap((positions, index) => (positions.length > 0 ? [{ positions, index }] : []));
@@ -236,11 +236,11 @@ class SwitchPublisher implements Publisher {
       }),
     );
     const sent = used.reduce((sum, { positions }) => sum + positions.length, 0);
-    this.drop(batch.length - sent - unevaluated.length);
     const results = await sendParts(parts, signal, this.setup.clock);
     if (sent === batch.length && results.every((item) => item === undefined)) return undefined;
-    const outcomes = new Array<Outcome>(batch.length).fill(FILTERED);
+    const outcomes = new Array<Outcome>(batch.length).fill(this.unmatched());
     for (const { index, error } of unevaluated) outcomes[index] = failed(error);
+    if (end < batch.length) outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: TARGET })), end);
     used.forEach(({ positions }, part) => {
       const result = results[part];
       for (let i = 0; i < positions.length; i++) outcomes[positions[i]!] = result ? result[i]! : ACCEPTED;
@@ -248,14 +248,9 @@ class SwitchPublisher implements Publisher {
     return outcomes;
   }
 
-  /** Warns at the first dropped message and at each tenfold increase. */
-  private drop(count: number): void {
-    if (count === 0) return;
-    this.unmatched += count;
-    if (this.unmatched < this.nextWarningAt) return;
-    while (this.nextWarningAt <= this.unmatched) this.nextWarningAt *= 10;
-    const { log } = this.setup;
-    log.warn(`the switch has dropped ${this.unmatched} message(s) that match no case and have no \`default\` to go to`);
+  private unmatched(): Outcome {
+    const hint = 'give the switch a default; default: "null:" discards such messages';
+    return failed(errors.REJECTED({ target: TARGET, reason: this.setup.router.mismatch }, { hint }));
   }
 }
 
@@ -289,9 +284,11 @@ interface Router {
   /** Selects destinations by their index in `destinationsOf`. */
   readonly route: (batch: MessageBatch) => Routed;
   readonly references: readonly FieldReference[];
+  /** Why a message has no destination. */
+  readonly mismatch: string;
 }
 
-/** The message is dropped. */
+/** The message is invalid. */
 const NO_DESTINATION = -1;
 
 /** @throws If an expression does not compile. */
@@ -306,10 +303,12 @@ function routerOf(settings: SwitchSettings, expressions: () => ExpressionCompile
     return {
       route: (batch) => byExpression(batch, tested, fallback(tested.length)),
       references: tested.flatMap(({ predicate }) => predicate.references ?? []),
+      mismatch: "it meets none of the conditions",
     };
   }
   const values = new Map(Object.keys(cases ?? {}).map((value, index) => [value, index]));
-  return { route: (batch) => byValue(batch, key, values, fallback(values.size)), references: [] };
+  const mismatch = `its metadata "${key}" matches none of the cases`;
+  return { route: (batch) => byValue(batch, key, values, fallback(values.size)), references: [], mismatch };
 }
 
 interface Case {

@@ -11,10 +11,13 @@ const vectors = new URL("./vectors/", import.meta.url);
 
 /** Deliberate differences. The `ours.*` files contain mqb's output. */
 const DIFFERENT: Readonly<Record<string, string>> = {
+  "131-weak-join-count": "a binary payload is rejected; mq-bridge replaces its bytes by U+FFFD",
   "133-weak-join-branch-fire": "an incomplete group fires, as documented; mq-bridge loses it at the end of a drain",
   "134-weak-join-branch": "numbers of joined payloads keep their digits",
   "231-err-fault-injection-disabled": "the route starts without the faults, as documented; mq-bridge rejects it",
 };
+
+const REJECTIONS: Readonly<Record<string, readonly string[]>> = { "131-weak-join-count": ["MQB_STANDARD_JOIN_BINARY"] };
 
 // The file endpoint depends on this package, so this package cannot name it.
 const { default: file } = (await import(new URL("../../../plugins/file/src/index.ts", import.meta.url).href)) as {
@@ -36,7 +39,8 @@ describe("recorded runs of mq-bridge", () => {
     const route = createBridge({ registry, baseDir: dir.path }).route("r", routes["r"]);
     await route.start();
     const { outcome, drops } = await within(route.done, "the route ends");
-    expect([outcome, drops.filter((drop) => !drop.tolerated)]).toEqual(["completed", []]);
+    const rejections = drops.filter((drop) => !drop.tolerated).map(({ code }) => code);
+    expect([outcome, rejections]).toEqual(["completed", REJECTIONS[name] ?? []]);
 
     const files = await readdir(source);
     const isDifferent = DIFFERENT[name] !== undefined;

@@ -301,6 +301,7 @@ function effects({ wrap, rename, set, compute, metadata }: EditSettings, context
   const templates = Object.values(set).filter((value) => typeof value === "string" && !value.includes("|"));
   return {
     writes,
+    isPure: true,
     requires: templates.flatMap((value) => reads(String(value))).filter((part) => part.startsWith("metadata:")),
   };
 }

@@ -46,9 +46,9 @@ describe.each([1, 8])("transform in a route with concurrency %i", (concurrency) 
     expect(await dir.read("dlq.jsonl")).toBe(bad.map((row) => `${JSON.stringify(row)}\n`).join(""));
     expect(route.status().accounting).toMatchObject({
       received: ROWS,
-      rejected: ROWS / 10,
+      rejected: 0,
       delivered: good.length,
-      deadLettered: bad.length,
+      deadLettered: ROWS / 10 + bad.length,
     });
   });
 });

@@ -12,9 +12,16 @@ import {
   type StageResult,
   sleep,
 } from "@mqb/sdk";
-import { bestEffort, rethrowFormatError } from "@mqb/sdk/unstable";
+import { bestEffort, rethrowFormatError, settleNacked } from "@mqb/sdk/unstable";
 import { closedError, errors, storeUnavailable } from "../errors.ts";
-import { type DeduplicationContext, failedOf, isProcessed, MAX_WAIT_MS, warnMissingKeys } from "../stage.ts";
+import {
+  type DeduplicationContext,
+  failedOf,
+  isProcessed,
+  MAX_WAIT_MS,
+  settleDuplicates,
+  warnMissingKeys,
+} from "../stage.ts";
 import type { KeyEncoder } from "./claims.ts";
 import { CLAIM_MS, type Claim, type Claims } from "./claims.ts";
 
@@ -85,7 +92,7 @@ export class SharedDeduplicator implements Stage {
     try {
       return await this.classify(batch);
     } catch (error) {
-      return this.nackAll(batch.length, error);
+      return await this.nackAll(batch, error);
     }
   }
 
@@ -106,11 +113,11 @@ export class SharedDeduplicator implements Stage {
   }
 
   /** Nacks the whole delivery in commit order, then makes the route reconnect. */
-  private nackAll(length: number, error: unknown): StageResult {
+  private async nackAll(batch: MessageBatch, error: unknown): Promise<StageResult> {
     this.lastError = error;
-    this.count("nacked", length);
+    await settleNacked(batch, storeUnavailable(error), this.context);
     // Not a failure of the messages, which a source might count toward a delivery limit.
-    const dispositions = new Array<Disposition>(length).fill(nack(storeUnavailable(error)));
+    const dispositions = new Array<Disposition>(batch.length).fill(nack(storeUnavailable(error)));
     return { batch: EMPTY_BATCH, origins: new Uint32Array(0), counted: true, onCommit: () => dispositions };
   }
 
@@ -138,7 +145,7 @@ export class SharedDeduplicator implements Stage {
       // Also wait for a key that was just released: its message will be redelivered.
       else if (others.get(key) !== "seen") waiting.push({ at, key, inFlight: undefined });
     }
-    this.count("deduplicated", batch.length - kept.length - waiting.length);
+    this.context.accounting.settle("deduplicated", batch.length - kept.length - waiting.length);
     const origins = kept.length < batch.length ? Uint32Array.from(kept) : undefined;
     return {
       batch: origins ? batch.select(origins) : batch,
@@ -154,7 +161,7 @@ export class SharedDeduplicator implements Stage {
         await this.storeKeys(inFlight, failedOf(given && kept.map((at) => given[at]!)));
         if (waiting.length === 0) return given;
         const dispositions = given?.slice() ?? new Array<Disposition>(batch.length).fill(ACK);
-        await this.resolveDuplicates(waiting, dispositions);
+        await this.resolveDuplicates(waiting, dispositions, batch);
         return dispositions;
       },
     };
@@ -208,18 +215,22 @@ export class SharedDeduplicator implements Stage {
   }
 
   /** Waits for the first messages, and nacks the duplicates of those that failed. */
-  private async resolveDuplicates(waiting: readonly Duplicate[], dispositions: Disposition[]): Promise<void> {
+  private async resolveDuplicates(
+    waiting: readonly Duplicate[],
+    dispositions: Disposition[],
+    batch: MessageBatch,
+  ): Promise<void> {
     const remoteKeys = new Set(waiting.filter(({ inFlight }) => !inFlight).map(({ key }) => key));
     const seen = remoteKeys.size > 0 ? await this.waitForOtherProcesses(remoteKeys) : remoteKeys;
-    let deduplicated = 0;
+    const nacked: number[] = [];
     for (const { at, key, inFlight } of waiting) {
       const accepted = inFlight ? (await inFlight.settled)?.[inFlight.indexByKey.get(key)!] !== 1 : seen.has(key);
-      if (accepted) deduplicated++;
-      else dispositions[at] = nack(errors.FIRST_FAILED({}));
+      if (accepted) continue;
+      dispositions[at] = nack(errors.FIRST_FAILED({}));
+      nacked.push(at);
     }
     if (this.closing.signal.aborted) throw closedError();
-    this.count("deduplicated", deduplicated);
-    this.count("nacked", waiting.length - deduplicated);
+    await settleDuplicates(waiting.length - nacked.length, nacked, batch, this.context);
   }
 
   /** Returns the keys that another process has completed. */
@@ -259,18 +270,6 @@ export class SharedDeduplicator implements Stage {
         this.context.log.warn("failed to renew deduplication key leases", { error });
       },
     );
-  }
-
-  private count(outcome: "deduplicated" | "nacked", messages: number): void {
-    if (messages === 0) return;
-    const { accounting, below, log } = this.context;
-    if (outcome === "deduplicated") {
-      accounting.settle(outcome, messages);
-      return;
-    }
-    const redelivers = below.redelivery !== "none";
-    accounting.settle(redelivers ? "nacked" : "dropped", messages);
-    if (!redelivers) log.warn(`${messages} message(s) are lost: the source does not redeliver`);
   }
 
   private warnTakenOver(count: number): void {

@@ -54,7 +54,7 @@ export async function protobufCodec(schema: RegisteredSchema, options: Options):
   });
   const registry = linkFiles(files);
   const listsEntries = BASE64.test(schema.text) || /\boption\s+map_entry\s*=/.test(schema.text);
-  const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "count");
+  const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "unknown");
   const types = new Map<DescMessage, MessageType>();
   const { written, typesAt } = indexPaths(registry.getFile(MAIN_FILE)!, counting);
   for (const [type, path] of written) {

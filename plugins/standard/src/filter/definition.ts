@@ -106,6 +106,7 @@ export const filter = defineMiddleware({
   effects: (settings, context) => ({
     selectsBy: expressionsOf(context).reads(settings.expression, settings),
     selectsRows: selectsRows(settings),
+    isPure: true,
   }),
   preservesPayload: true,
   unsafeBufferReuse: true,

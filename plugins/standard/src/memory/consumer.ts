@@ -49,7 +49,6 @@ export class MemoryConsumer implements Consumer, Waiter {
   private signal: AbortSignal | undefined;
   private removeListener: (() => void) | undefined;
   private closed = false;
-  private lost = 0;
 
   constructor(topic: ReadTopic, source: BatchSource, settings: MemoryConsumerSettings) {
     this.topic = topic;
@@ -97,7 +96,7 @@ export class MemoryConsumer implements Consumer, Waiter {
       target: this.topic.name,
       pending: this.source.pending,
       capacity: this.topic.capacity,
-      details: { mode: this.topic.mode, ...(this.lost > 0 ? { lost: this.lost } : {}) },
+      details: { mode: this.topic.mode },
     };
   }
 
@@ -170,12 +169,6 @@ export class MemoryConsumer implements Consumer, Waiter {
   }
 
   private discard(batch: MessageBatch, nacked: readonly number[]): void {
-    const { log } = this.settings;
-    this.lost += nacked.length;
-    log.warn(
-      `${nacked.length} nacked message(s) of the memory topic ${this.topic.name} are lost; \`enable_nack: true\` on the source keeps them`,
-      { lost: this.lost },
-    );
     if (this.topic.replies.size === 0) return;
     for (const index of nacked) this.topic.replies.settle(batch.metadata(index))?.nacked();
   }

@@ -25,6 +25,7 @@ import type { Subscriber } from "./log.ts";
 import { MemoryPublisher } from "./publisher.ts";
 import { RequestPublisher } from "./request-publisher.ts";
 import { DEFAULT_CAPACITY, Topic } from "./topic.ts";
+import { saveUnreadAtStop } from "./unread.ts";
 
 const name = z.string().nullish();
 
@@ -51,7 +52,7 @@ const memorySchema = z
     request_timeout_ms: field(milliseconds(1), 30_000, { description: "Output: reply timeout." }),
     enable_nack: z.boolean().nullish().meta({
       description:
-        "Input: requeue messages that fail or are unsettled when the input closes; otherwise they are lost. Default: `true` for IPC, otherwise `false`.",
+        "Input: requeue messages that fail or are unsettled when the input closes; otherwise they become dead letters. Default: `true` for IPC, otherwise `false`.",
     }),
   })
   .meta({ "x-mqb-source": { identifiedBy: ["topic"], mustMatch: ["subscribe_mode"] } })
@@ -106,6 +107,7 @@ export const memory = defineEndpoint({
       if (ipc) return IpcConsumer.open(ipc, { capacity, enableNack }, context);
       const topic = topicOf(config, context);
       const source = config.subscribe_mode ? subscribe(topic, context) : topic.asQueue();
+      saveUnreadAtStop(topic, source, context);
       const { log, closing, keepsOrder } = context;
       return new MemoryConsumer(topic, source, { enableNack, log, closing, keepsOrder });
     },

@@ -128,6 +128,8 @@ export class Subscriber implements BatchSource {
   }
 
   private fetch(): void {
+    // The log is trimmed past a subscriber that is detached.
+    this.position = Math.max(this.position, this.log.first);
     while (this.buffered.length < PREFETCH_BATCHES) {
       const batch = this.log.at(this.position);
       if (!batch) break;

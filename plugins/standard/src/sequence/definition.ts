@@ -13,7 +13,7 @@ import {
   sessionKey,
   StoredFormat,
 } from "@mqb/sdk";
-import { checkpointErrors, type ResolvedChild } from "@mqb/sdk/unstable";
+import { checkpointErrors, type ResolvedChild, SEQUENCE_PHASE } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { probeComposite } from "../composite.ts";
 import { SequenceConsumer } from "./consumer.ts";
@@ -121,10 +121,12 @@ const PHASE = sessionKey<number>("sequence phase");
 async function open(settings: SequenceSettings, context: OpenContext): Promise<Consumer> {
   const { endpoints } = settings;
   const { path, clock, log, session, drain, accounting } = context;
-  const openPhase = (phase: number): Promise<Consumer> =>
-    context.nested.openConsumer(endpoints[phase], `endpoints[${phase}]`, {
-      draining: drain !== undefined || phase < endpoints.length - 1,
-    });
+  const openPhase = (phase: number): Promise<Consumer> => {
+    const hasSuccessor = phase < endpoints.length - 1;
+    SEQUENCE_PHASE.of(context).hasSuccessor = hasSuccessor;
+    const draining = drain !== undefined || hasSuccessor;
+    return context.nested.openConsumer(endpoints[phase], `endpoints[${phase}]`, { draining });
+  };
   const reached = async (phase: number): Promise<void> => {
     await withMarker(settings, context, (marker) => marker.write(phase));
     session.set(PHASE, phase);

@@ -107,7 +107,7 @@ class Unpacker implements Stage {
         else empty += 1;
       } catch (cause) {
         rejected.push({ index, error: errors.UNPACK_FAILED({}, { cause }), onError });
-        if (!this.context.deadLetters && accounting.stopsAtInvalid(onError)) break;
+        if (!this.context.hasDeadLetter && accounting.stopsAtInvalid(onError)) break;
       }
     }
     // Counted before they are returned, so that a stop accounts for the messages that are still buffered.

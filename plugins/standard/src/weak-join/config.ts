@@ -20,7 +20,7 @@ const fields = z.strictObject({
   }),
   branch_by: text.nullish().meta({
     description:
-      "Metadata key that identifies a message's branch. If set, the joined message is an object keyed by branch.",
+      "Metadata key that identifies a message's branch. If set, the joined message is an object keyed by branch. A message that a later one of its branch replaces counts as an incomplete group of its own.",
     "x-mqb-metadata-key": true,
   }),
   required: field(z.array(z.string()), [], { description: "Branches that complete a group; replaces the count." }),

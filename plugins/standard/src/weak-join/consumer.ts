@@ -18,11 +18,11 @@ import { statusWith } from "../composite.ts";
 import { errors } from "../errors.ts";
 import { CommitTracker } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
-import { type Group, type Groups, type Joined, Joiner, type JoinState } from "./groups.ts";
+import { type Group, type Groups, type Joined, Joiner, type JoinState, splitReplaced } from "./groups.ts";
 
 export type JoinContext = Pick<
   MiddlewareContext<InputCapabilities>,
-  "accounting" | "clock" | "drain" | "below" | "log" | "acks"
+  "accounting" | "clock" | "drain" | "below" | "log" | "acks" | "deadLetters"
 >;
 
 const TOLERATED = { log: false, onError: "drop" } as const;
@@ -49,7 +49,6 @@ export class JoinConsumer implements Consumer {
   /** Aborts when the source waits to get the messages of the open groups back, as in a rebalance. */
   private released: AbortSignal | undefined;
   private warnedOfMissingKey = false;
-  private warnedOfUtf8 = false;
   private closed = false;
 
   constructor(
@@ -95,7 +94,9 @@ export class JoinConsumer implements Consumer {
     this.commits.freed.notify();
     this.readAhead.close();
     const { groups, ready } = this;
-    if (groups.messages + ready.length > 0 && this.survivesReconnect) {
+    // The route saves the messages that it has not acknowledged.
+    const areSaved = this.settings.ack === "on_join" && this.context.deadLetters !== undefined;
+    if (groups.messages + ready.length > 0 && this.survivesReconnect && !areSaved) {
       const subject = `${groups.messages} message(s) of open groups and ${ready.length} joined one(s)`;
       const reason = this.settings.ack === "on_receive" ? "are acknowledged" : "are not redelivered by their source";
       const text = `${subject} ${reason}, and lost unless the source is opened again`;
@@ -106,14 +107,7 @@ export class JoinConsumer implements Consumer {
 
   status(): EndpointStatus {
     const { size: open_groups, messages: open_messages } = this.groups;
-    const { invalidUtf8: invalid_utf8 } = this.joiner;
-    const details = {
-      open_groups,
-      open_messages,
-      joined_messages: this.ready.length,
-      ...(invalid_utf8 > 0 && { invalid_utf8 }),
-    };
-    return statusWith(this.inner, details);
+    return statusWith(this.inner, { open_groups, open_messages, joined_messages: this.ready.length });
   }
 
   /** Returns undefined if the oldest group times out first. */
@@ -168,7 +162,7 @@ export class JoinConsumer implements Consumer {
     const now = context.clock.monotonic();
     for (let i = 0; i < batch.length; i++) {
       const group = groups.add(batch.at(i).detach(), now, pendingBatch, i);
-      if (group) this.join(group, true);
+      if (group) this.finish(group, true);
     }
     if (groups.withoutKey > 0 && !this.warnedOfMissingKey) this.warnMissingKey();
     if (this.ready.length > 0) return this.deliver(max);
@@ -180,33 +174,35 @@ export class JoinConsumer implements Consumer {
   private expire(now: number): boolean {
     let discarded = 0;
     for (let group = this.groups.takeExpired(now); group; group = this.groups.takeExpired(now)) {
-      if (this.settings.on_timeout === "fire") this.join(group, false);
-      else {
-        discarded += 1;
-        this.settle(group, ACK);
-        const { members } = group;
-        this.context.accounting.reject(members.length, members[0]!.message.id, errors.JOIN_INCOMPLETE({}), TOLERATED);
-      }
+      if (this.settings.on_timeout === "discard") discarded += 1;
+      this.finish(group, false);
     }
     if (discarded > 0)
       this.context.log.warn(`weak_join: ${discarded} group(s) were incomplete at their timeout and are discarded`);
     return discarded > 0;
   }
 
-  private join(group: Group, isComplete: boolean): void {
-    const { branch_by } = this.settings;
+  private finish(group: Group, isComplete: boolean): void {
+    const hasBranches = this.settings.branch_by != null;
+    const { replaced, current } = hasBranches ? splitReplaced(group) : { replaced: [], current: group };
+    for (const incomplete of replaced) this.joinOrDiscard(incomplete, false);
+    this.joinOrDiscard(current, isComplete);
+  }
+
+  private joinOrDiscard(group: Group, isComplete: boolean): void {
+    const { branch_by, on_timeout } = this.settings;
+    const { accounting } = this.context;
+    const { members } = group;
+    if (!isComplete && on_timeout === "discard") {
+      this.settle(group, ACK);
+      accounting.reject(members.length, members[0]!.message.id, errors.JOIN_INCOMPLETE({}), TOLERATED);
+      return;
+    }
+
     const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isComplete);
     this.ready.push({ message, group });
-    const { accounting, log } = this.context;
-    const { members } = group;
-    const superseded = branch_by == null ? 0 : members.length - new Set(members.map(({ branch }) => branch)).size;
-    if (superseded > 0)
-      accounting.reject(superseded, members[0]!.message.id, errors.JOIN_SUPERSEDED({}), { onError: "drop" });
     // The joined message replaces its members.
-    accounting.settle("filtered", members.length - 1 - superseded);
-    if (this.joiner.invalidUtf8 === 0 || this.warnedOfUtf8) return;
-    this.warnedOfUtf8 = true;
-    log.warn("weak_join: a payload is not valid UTF-8; its invalid bytes are replaced by U+FFFD");
+    accounting.settle("filtered", members.length - 1);
   }
 
   private deliver(max: number): Delivery {

@@ -5,9 +5,11 @@ import {
   type MiddlewareContext,
   sessionKey,
 } from "@mqb/sdk";
+import { stageConsumer } from "@mqb/sdk/unstable";
 import { type WeakJoinSettings, weakJoinSchema } from "./config.ts";
 import { JoinConsumer } from "./consumer.ts";
 import { detachBatches, Groups, type JoinState } from "./groups.ts";
+import { textOnly } from "./text-only.ts";
 
 export const weakJoin = defineMiddleware({
   description: "Joins related messages into one",
@@ -23,7 +25,8 @@ export const weakJoin = defineMiddleware({
       remedy: "write the branches to a table and join them there",
     },
   }),
-  input: (inner, settings, context) => new JoinConsumer(inner, settings, getState(settings, context), context),
+  input: (inner, settings, context) =>
+    new JoinConsumer(stageConsumer(inner, textOnly, context), settings, getState(settings, context), context),
   inputCapabilities: (below, { ack }) => ({
     ...below,
     // Source batches are committed in order here, regardless of the order of joined messages.

@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { compileFields, parseJson, writeJson } from "@mqb/json";
 import { asBuffer, Message } from "@mqb/sdk";
 import type { PendingBatch } from "./commit-tracker.ts";
@@ -44,6 +43,20 @@ export interface JoinState {
 /** Detaches the members from their source batches, which can no longer be committed. */
 export function detachBatches(group: Group): void {
   for (const member of group.members) member.pendingBatch = undefined;
+}
+
+/**
+ * A joined message has room for one payload per branch. Returns the group with the last of each, preceded by a group of its
+ * own for each message that a different payload has replaced.
+ */
+export function splitReplaced(group: Group): { readonly replaced: Group[]; readonly current: Group } {
+  const last = new Map(group.members.map(({ branch, message }) => [branch, asBuffer(message.payload)]));
+  const isCurrent = ({ branch, message }: Member): boolean => last.get(branch)?.equals(message.payload) === true;
+
+  const replaced = group.members
+    .filter((member) => !isCurrent(member))
+    .map((member) => ({ ...group, members: [member] }));
+  return { replaced, current: { ...group, members: group.members.filter(isCurrent) } };
 }
 
 /** The incomplete groups, oldest first. All have the same timeout, so the oldest expires next. */
@@ -131,8 +144,6 @@ const CARRIAGE_RETURN = 0x0d;
 
 /** Builds a group's message: single-line JSON with the first member's metadata and a new id. */
 export class Joiner {
-  /** The number of payloads in which bytes were replaced by U+FFFD. */
-  invalidUtf8 = 0;
   private readonly document = compileFields([]);
 
   /** An array of the payloads in arrival order. */
@@ -141,7 +152,7 @@ export class Joiner {
     return new Message(list("[", values, "]"), members[0]!.message.metadata);
   }
 
-  /** An object keyed by branch in alphabetical order. The last message of each branch wins. */
+  /** An object keyed by branch in alphabetical order. */
   byBranch({ members }: Group, isComplete: boolean): Message {
     const last = new Map(members.map(({ branch, message }) => [branch, message]));
     const branches = [...last.keys()].sort();
@@ -156,8 +167,7 @@ export class Joiner {
 
   /** Returns JSON on a single line. Invalid or too deeply nested JSON is encoded as a string. */
   private jsonOf(payload: Uint8Array): Uint8Array {
-    if (!isUtf8(payload)) this.invalidUtf8 += 1;
-    else if (this.document.find(payload, 0, payload.length)) {
+    if (this.document.find(payload, 0, payload.length)) {
       const hasLines = payload.includes(LINE_FEED) || payload.includes(CARRIAGE_RETURN);
       const value = hasLines ? toSingleLine(payload) : payload;
       if (value) return value;

@@ -87,7 +87,7 @@ it("records a bounded number of letters", async () => {
   sink.failWhen(() => rejected);
   const old = messageBatch(1);
   await publisher.send(old, NEVER);
-  await publisher.send(messageBatch(10_000, { from: 1 }), NEVER);
+  await publisher.send(messageBatch(20_000, { from: 1 }), NEVER);
   await publisher.send(old, NEVER);
-  expect(letters.messages).toHaveLength(10_002);
+  expect(letters.messages).toHaveLength(20_002);
 });

@@ -91,15 +91,13 @@ it("requeues into a full topic without blocking", async () => {
   expect(texts((await consumer.receive(1, NEVER)).batch)).toEqual(["message 0"]);
 });
 
-it("reports it when a nacked message is lost, and counts it", async () => {
+it("does not requeue a nacked message without `enable_nack`", async () => {
   const bridge = new TestBridge();
-  const context = bridge.context();
-  const consumer = await bridge.consumer({ memory: { topic: "t" } }, context);
+  const consumer = await bridge.consumer({ memory: { topic: "t" } });
   const publisher = await bridge.publisher({ memory: { topic: "t" } });
   await publisher.send(messageBatch(3), NEVER);
   await (await consumer.receive(3, NEVER)).commit([NACK, ACK, NACK]);
-  expect(context.log.at("warn")).toEqual([expect.stringMatching(/2 nacked message.*topic t are lost.*enable_nack/)]);
-  expect(consumer.status?.()).toMatchObject({ pending: 0, details: { lost: 2 } });
+  expect(consumer.status?.()).toMatchObject({ pending: 0 });
 });
 
 it("requeues unsettled batches when the consumer closes", async () => {

@@ -81,7 +81,7 @@ describe("the middleware lists in the documentation", () => {
     expect(set.sink.sends.length).toBe(1);
   });
 
-  it("a handler runs once regardless of sink retries, and its failures are not dead-lettered", async () => {
+  it("a handler runs once regardless of sink retries, and its failures do not reach the dlq", async () => {
     const { source, sink, dead, bridge } = setUp();
     let failures = 2;
     sink.failWhen(() => (failures-- > 0 ? busy : undefined));
@@ -93,7 +93,7 @@ describe("the middleware lists in the documentation", () => {
     };
     source.push(json("good", "bad")).pushEnd();
     const config = { input: { source: {} }, output: { sink: {}, middlewares: [RETRY, DLQ] }, exit_on_empty: true };
-    const route = bridge.route("r", { ...config, handler });
+    const route = bridge.route("r", { ...config, handler, on_error: "drop" });
     await route.start();
     expect((await within(route.done, "it ends")).accounting).toMatchObject({
       delivered: 1,

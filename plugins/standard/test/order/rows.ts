@@ -58,6 +58,8 @@ const REPLACES_PAYLOAD = ["compression", "encryption", "lookup", "pack", "transf
 /** Whether the test message passes both middlewares in either order. */
 export function canCombine(a: string, b: string): boolean {
   const hasOneOf = (names: readonly string[]) => names.includes(a) || names.includes(b);
+  // Their output is binary, which `weak_join` rejects.
+  if (hasOneOf(["weak_join"]) && hasOneOf(["compression", "encryption", "unpack"])) return false;
   return a !== b && !(hasOneOf(NEEDS_ORIGINAL_JSON) && hasOneOf(REPLACES_PAYLOAD));
 }
 

@@ -145,7 +145,7 @@ it("ends the route with the error of a leg that ends it", async () => {
 
 it("fans out to a switch that fans out", async () => {
   const { a, b, dead, bridge } = await setUp(1);
-  const inner = { when: [{ if: "1", to: { fanout: [{ b: {} }, { dead: {} }] } }] };
+  const inner = { when: [{ if: "1", to: { fanout: [{ b: {} }, { dead: {} }] } }], default: null };
   const result = await run(bridge, "r", {
     input: INPUT,
     output: { fanout: [{ a: {} }, { switch: inner }] },

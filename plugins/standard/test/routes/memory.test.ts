@@ -1,5 +1,5 @@
 import { batchOf, Message } from "@mqb/core/plugin";
-import { messageBatch, texts, within } from "@mqb/testkit";
+import { messageBatch, TempDir, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { busy } from "../failures.ts";
 import { NEVER } from "../setup.ts";
@@ -46,7 +46,8 @@ it("settles each message exactly once with many workers and an intermittently fa
 });
 
 it("delivers a valid message after one that always fails, and backs off between attempts", async () => {
-  const { sink, bridge } = setUp();
+  await using dir = await TempDir.create();
+  const { sink, bridge } = setUp({ baseDir: dir.path });
   sink.failWhen((message) => (message.text() === "message 0" ? busy : undefined));
   const publisher = await bridge.openPublisher({ memory: { topic: "t" } });
   await publisher.send(messageBatch(1), NEVER);

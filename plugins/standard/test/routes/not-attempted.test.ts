@@ -22,7 +22,8 @@ function setUp(output: object, keepsOrder?: string) {
   });
   const bridge = createBridge({ registry: createRegistry([standard, fakes]), clock });
   const config: object = { input: { source: {} }, output };
-  const route = bridge.route("r", config);
+  // The fake clock would not wait for the write of a dead letter to a real disk.
+  const route = bridge.route("r", config, { letterFile: false });
   return { clock, sink, other, route, run: () => clock.runUntil(route.start().then(() => route.done)) };
 }
 

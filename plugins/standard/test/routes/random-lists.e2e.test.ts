@@ -160,7 +160,8 @@ async function run(seed: number) {
     reconnect_interval_ms: 1,
     allow_fault_injection: true,
   };
-  const route = bridge.route("r", config);
+  // The fake clock would not wait for the write of a dead letter to a real disk.
+  const route = bridge.route("r", config, { letterFile: false });
   await route.start();
   if (redelivers && rng.below(2) === 0) {
     await clock.advance(rng.below(200));

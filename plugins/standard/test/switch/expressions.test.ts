@@ -1,13 +1,4 @@
-import {
-  ACCEPTED,
-  API_VERSION,
-  batchOf,
-  definePlugin,
-  FILTERED,
-  failed,
-  Message,
-  type MessageBatch,
-} from "@mqb/core/plugin";
+import { ACCEPTED, API_VERSION, batchOf, definePlugin, failed, Message, type MessageBatch } from "@mqb/core/plugin";
 import { texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { rejected } from "../failures.ts";
@@ -92,8 +83,11 @@ it("does not evaluate later expressions for a matched message", async () => {
   expect(await publisher.send(payloads("a b!"), NEVER)).toBeUndefined();
 });
 
-it("drops unmatched messages without a default, and fails evaluation errors", async () => {
+it("rejects unmatched messages without a default, and fails evaluation errors", async () => {
   const { publisher } = await setUp({ when: WHEN.when }, recording().plugin);
-  expect(await publisher.send(payloads("c", "a!", "a"), NEVER)).toEqual([FILTERED, failed(rejected), ACCEPTED]);
-  expect(publisher.status!()).toMatchObject({ details: { unmatched: 1 } });
+  expect(await publisher.send(payloads("c", "a!", "a"), NEVER)).toMatchObject([
+    { type: "failed", error: { kind: "permanent", message: expect.stringContaining("meets none of the conditions") } },
+    failed(rejected),
+    ACCEPTED,
+  ]);
 });

@@ -1,4 +1,4 @@
-import { ACCEPTED, batchOf, FILTERED, failed, Message, type Slab } from "@mqb/core/plugin";
+import { ACCEPTED, batchOf, failed, Message, type Slab } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import { slabOf, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
@@ -7,6 +7,10 @@ import { NEVER } from "../setup.ts";
 import { setUp } from "./setup.ts";
 
 const CASES = { metadata_key: "kind", cases: { a: "A", "200": "B" }, default: "D" };
+const UNMATCHED = {
+  type: "failed",
+  error: { kind: "permanent", message: expect.stringContaining('"kind" matches none of the cases') },
+};
 
 /** Messages `0`, `1`, … with these kinds; undefined = none. */
 function ofKinds(...kinds: (string | undefined)[]): Message[] {
@@ -52,19 +56,16 @@ it("reads shared batch metadata only once", async () => {
   expect(sinks["B"]!.sends[0]).toBe(batch);
 });
 
-it("drops and counts unmatched messages, with decreasing warnings", async () => {
-  const { publisher, context } = await setUp({ metadata_key: "kind", cases: { a: "A" } });
-  expect(await publisher.send(batchOf(ofKinds("a", "b", "a")), NEVER)).toEqual([ACCEPTED, FILTERED, ACCEPTED]);
-  for (let n = 0; n < 120; n++) await publisher.send(batchOf(ofKinds("b")), NEVER);
-  expect(publisher.status!()).toMatchObject({ healthy: true, details: { unmatched: 121 } });
-  expect(context.log.at("warn")).toEqual([1, 10, 100].map((n) => expect.stringContaining(`dropped ${n} message(s)`)));
+it("rejects unmatched messages without a default", async () => {
+  const { publisher } = await setUp({ metadata_key: "kind", cases: { a: "A" } });
+  expect(await publisher.send(batchOf(ofKinds("a", "b", "a")), NEVER)).toMatchObject([ACCEPTED, UNMATCHED, ACCEPTED]);
 });
 
-it("drops a whole batch, and that of shared metadata, without a send", async () => {
+it("rejects a whole batch, and that of shared metadata, without a send", async () => {
   const { publisher, sinks } = await setUp({ metadata_key: "kind", cases: { a: "A" } });
-  expect(await publisher.send(batchOf(ofKinds("b", "b")), NEVER)).toEqual([FILTERED, FILTERED]);
+  expect(await publisher.send(batchOf(ofKinds("b", "b")), NEVER)).toMatchObject([UNMATCHED, UNMATCHED]);
   const shared = batchOf(ofKinds("b", "b"), new Map([["kind", "b"]]));
-  expect(await publisher.send(shared, NEVER)).toEqual([FILTERED, FILTERED]);
+  expect(await publisher.send(shared, NEVER)).toMatchObject([UNMATCHED, UNMATCHED]);
   expect(sinks["A"]!.sends).toEqual([]);
 });
 

@@ -12,8 +12,8 @@ it("joins messages of a group as an array in arrival order, with the metadata of
   expect(batch.id(0)).not.toBe(first.id);
 });
 
-it("preserves every digit and encodes non-JSON payloads as strings", async () => {
-  const { source, receive, context, consumer } = await setUp({ expected_count: 6 });
+it("preserves every digit and encodes non-JSON text as strings, and rejects binary payloads", async () => {
+  const { source, receive, context } = await setUp({ expected_count: 5 });
   source.push([
     message("x", "1.0"),
     message("x", '{ "n" : 12345678901234567890.10 }\n'),
@@ -23,18 +23,24 @@ it("preserves every digit and encodes non-JSON payloads as strings", async () =>
     message("x", '{"__proto__":1}'),
   ]);
   expect(payloads((await receive()).batch)).toEqual([
-    '[1.0,{"n":12345678901234567890.10},"text \\"quoted\\"","\ufffd","",{"__proto__":1}]',
+    '[1.0,{"n":12345678901234567890.10},"text \\"quoted\\"","",{"__proto__":1}]',
   ]);
-  expect(context.log.at("warn")).toEqual([expect.stringContaining("not valid UTF-8")]);
-  expect(consumer.status!().details).toMatchObject({ invalid_utf8: 1 });
+  expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 4 });
 });
 
-it("counts a message that a later one of its branch replaces as rejected", async () => {
-  const { source, receive, context } = await setUp({ branch_by: "b", required: ["l", "r"] });
-  source.push([message("x", "1", { b: "l" }), message("x", "2", { b: "l" }), message("x", "3", { b: "r" })]);
-  expect(payloads((await receive()).batch)).toEqual(['{"l":2,"r":3}']);
-  expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 1 });
-});
+it.each([
+  ["fire", "1", ['{"l":1}', '{"l":2,"r":3}'], { rejected: 0, filtered: 1 }],
+  ["discard", "1", ['{"l":2,"r":3}'], { rejected: 1, filtered: 1 }],
+  ["fire", "2", ['{"l":2,"r":3}'], { rejected: 0, filtered: 2 }],
+])(
+  "applies on_timeout: %s to a message %s that a 2 of its branch replaces",
+  async (on_timeout, first, joined, counts) => {
+    const { source, receive, context } = await setUp({ branch_by: "b", required: ["l", "r"], on_timeout });
+    source.push([message("x", first, { b: "l" }), message("x", "2", { b: "l" }), message("x", "3", { b: "r" })]);
+    expect(payloads((await receive()).batch)).toEqual(joined);
+    expect(context.accounting.snapshot()).toMatchObject(counts);
+  },
+);
 
 it("treats a payload that is nested too deeply as a string", async () => {
   const { source, receive } = await setUp();
@@ -53,8 +59,8 @@ it("joins by branches as an object in their alphabetical order; the last message
     message("x", '{"i":1}', { src: "inv" }),
   ]);
   const { batch } = await receive();
-  expect(payloads(batch)).toEqual(['{"extra":7,"inv":{"i":1},"price":{"p":2}}']);
-  expect(Object.fromEntries(batch.metadata(0))).toEqual({
+  expect(payloads(batch)).toEqual(['{"price":{"p":1}}', '{"extra":7,"inv":{"i":1},"price":{"p":2}}']);
+  expect(Object.fromEntries(batch.metadata(1))).toEqual({
     g: "x",
     src: "price",
     join_branches: "extra,inv,price",
@@ -69,7 +75,7 @@ it("without required branches, waits for the expected number of distinct ones", 
     message("x", "2", { src: "a" }),
     message("x", "3", { src: "__proto__" }),
   ]);
-  expect(payloads((await receive()).batch)).toEqual(['{"__proto__":3,"a":2}']);
+  expect(payloads((await receive()).batch)).toEqual(['{"a":1}', '{"__proto__":3,"a":2}']);
 });
 
 it("joins messages that name no group with each other, and logs it once", async () => {

@@ -16,14 +16,12 @@ describe("messages that are nacked", () => {
     expect(await settle(consumer, 3)).toEqual(["a", "c", "d"]);
   });
 
-  it("are lost with a warning without `enable_nack`", async () => {
+  it("are not requeued without `enable_nack`", async () => {
     await using at = await SocketFixture.create();
-    const log = recordingLogger();
-    const consumer = await at.consumer({ enable_nack: false }, at.context({ log }));
+    const consumer = await at.consumer({ enable_nack: false });
     const publisher = await at.publisher();
     await publisher.send(text("a", "b"), NEVER);
     await settle(consumer, 2, () => NACK);
-    expect(log.text()).toContain(`2 nacked message(s) of the memory topic ${at.url} are lost`);
     await publisher.send(text("c"), NEVER);
     expect(await settle(consumer, 1)).toEqual(["c"]);
   });
