@@ -1,6 +1,7 @@
 import { Console } from "node:console";
 import { Writable } from "node:stream";
 import { type Bridge, createBridge, type Handler, type Logger, openReceiver } from "@mqb/bridge";
+import { TempDir } from "@mqb/testkit";
 import fastify from "fastify";
 import { pino } from "pino";
 import { expect, it, vi } from "vitest";
@@ -106,7 +107,8 @@ it("a handler's log keeps arguments in the style of console and pino", async () 
 
 it("the default logger, the status and dead letters mask the same secrets", async () => {
   using stderr = vi.spyOn(console, "error").mockImplementation(() => {});
-  const newBridge = () => createBridge({ drainIdleMs: 1 });
+  await using dir = await TempDir.create();
+  const newBridge = () => createBridge({ baseDir: dir.path, drainIdleMs: 1 });
   const fail = (): never => {
     throw Object.assign(new Error("postgres://u:hunter2@h/x password=hunter2"), { retryable: false });
   };

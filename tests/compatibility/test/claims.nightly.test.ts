@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { brokers } from "./claims/brokers.ts";
+import { defaults } from "./claims/defaults.ts";
 import { documents } from "./claims/documents.ts";
 import { files } from "./claims/files.ts";
 import { http } from "./claims/http.ts";
@@ -19,7 +20,7 @@ test("the page names the installed version of mq-bridge", () => {
   expect(page).toContain(`compares with mq-bridge ${version.toString().trim()}.`);
 });
 
-const differences = Object.entries({ files, middlewares, http, sql, documents, brokers });
+const differences = Object.entries({ files, middlewares, http, sql, documents, brokers, defaults });
 const agreements = Object.entries(longForm).map(([subject, claims]) => [`long form: ${subject}`, claims] as const);
 
 describe.each([...differences, ...agreements])("%s", (_, claims) => {

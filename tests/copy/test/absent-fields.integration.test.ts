@@ -89,32 +89,54 @@ async function setUp(connect: (path: string) => Database, source: Source, option
 }
 
 describe.each(SQL_TARGETS)("an absent field in $to", ({ connect }) => {
-  const KEPT = "keeps its stored value in the columns that mqb did not create";
-
   describe.each(CHANGE_SOURCES)("from $from", ({ openSource }) => {
-    it("clears the columns that mqb created or added, and no other", async () => {
+    it("clears the columns that the stream has written, and no other", async () => {
       const { deliver, sql } = await setUp(connect, await openSource());
       // MongoDB describes the type of a date, so its column is not an inferred one.
       await deliver({ _id: 1, name: "a", phone: "555", born: new Date(0) }, { _id: 2, name: "b", phone: "556" });
-      expect(
-        await deliver({ _id: 1, name: "a", city: "Bonn" }, { _id: 2, zip: "x" }, { _id: 2, name: "b" }),
-      ).not.toContain(KEPT);
+      await deliver({ _id: 1, name: "a", city: "Bonn" }, { _id: 2, zip: "x" }, { _id: 2, name: "b" });
       expect(await sql("SELECT name, phone, born, city, zip FROM @ ORDER BY _id")).toEqual(["a,,,Bonn,", "b,,,,"]);
 
       await sql("ALTER TABLE @ ADD note text; UPDATE @ SET note = 'mine'");
-      const log = await deliver({ _id: 1, name: "c" }, { _id: 2, phone: "557" });
+      await deliver({ _id: 1, name: "c" }, { _id: 2, phone: "557" });
       expect(await sql("SELECT name, phone, city, note FROM @ ORDER BY _id")).toEqual(["c,,,mine", ",557,,mine"]);
-      expect(log.split(`${KEPT} (note)`)).toHaveLength(2);
     });
 
-    it("clears only the added columns in a table that the user has created in the place of mqb's", async () => {
+    it("clears them in a table that the user has created, or restores their defaults", async () => {
+      const { deliver, sql } = await setUp(connect, await openSource());
+      await sql(`CREATE TABLE @ (_id bigint PRIMARY KEY, phone text, tier varchar(9) NOT NULL DEFAULT 'free',
+        note varchar(9) DEFAULT 'new')`);
+      await deliver({ _id: 1, phone: "555", tier: "gold" }, { _id: 2, phone: "556", tier: "gold" });
+      await sql("UPDATE @ SET note = 'mine'");
+
+      await deliver({ _id: 1 }, { _id: 3 });
+      const rows = await sql("SELECT phone, tier, note FROM @ ORDER BY _id");
+      expect(rows).toEqual([",free,mine", "556,gold,mine", ",free,new"]);
+    });
+
+    it("keeps the columns of another stream", async () => {
+      const [people, scores] = [await openSource(), await openSource()];
+      const { shell, command, deliver, sql } = await setUp(connect, people);
+      const deliverScore = async (row: Row) => {
+        await scores.put(row);
+        await shell.succeed(`${command.replace(people.uri, scores.uri)} --resume`);
+      };
+
+      await deliver({ _id: 1, name: "a", phone: "555" });
+      await deliverScore({ _id: 1, score: 5, badge: "x" });
+      await deliver({ _id: 1, name: "b" });
+      await deliverScore({ _id: 1, score: 6 });
+      expect(await sql("SELECT name, phone, score, badge FROM @")).toEqual(["b,,6,"]);
+    });
+
+    it("clears the columns that an earlier release has created", async () => {
       const { deliver, sql } = await setUp(connect, await openSource());
       await deliver({ _id: 1, phone: "555" });
-      await sql("DROP TABLE @; CREATE TABLE @ (_id bigint PRIMARY KEY, phone text); INSERT INTO @ VALUES (1, '555')");
+      await sql(`DELETE FROM mqb_tables WHERE table_name LIKE '@ (%';
+        UPDATE mqb_tables SET record = replace(record, ',"tracksStreams":true', '') WHERE table_name = '@'`);
 
-      await deliver({ _id: 1, phone: "556", city: "Bonn" });
-      expect(await deliver({ _id: 1 })).toContain(`${KEPT} (phone)`);
-      expect(await sql("SELECT phone, city FROM @")).toEqual(["556,"]);
+      await deliver({ _id: 1 });
+      expect(await sql("SELECT _id, phone FROM @")).toEqual(["1,"]);
     });
   });
 
@@ -126,10 +148,20 @@ describe.each(SQL_TARGETS)("an absent field in $to", ({ connect }) => {
     expect(await sql("SELECT _id FROM @ WHERE rest IS NOT NULL")).toEqual(["2"]);
   });
 
+  it("keeps its value in a column that a route without change events has created", async () => {
+    const [names, scores] = [await topic(), await collection()];
+    const { shell, command, deliver, sql } = await setUp(connect, scores, "&key=_id");
+    await names.put({ _id: 1, name: "a" });
+    await shell.succeed(`${command.replace(scores.uri, names.uri)} --resume`);
+
+    await deliver({ _id: 1, score: 5 });
+    expect(await sql("SELECT name, score FROM @")).toEqual(["a,5"]);
+  });
+
   it("keeps its value in an ordinary upsert", async () => {
     const { deliver, sql } = await setUp(connect, await topic(), "&key=_id");
     await deliver({ _id: 1, name: "a", phone: "555" });
-    expect(await deliver({ _id: 1, name: "b" })).not.toContain(KEPT);
+    await deliver({ _id: 1, name: "b" });
     expect(await sql("SELECT name, phone FROM @")).toEqual(["b,555"]);
   });
 });

@@ -24,7 +24,6 @@ it("plans each source, target and mode as recorded", async () => {
 
 it.each([
   ["amqp://host?exchange=failed&subscribe_mode=true", "require_subscriber"],
-  ["redis://host?channel=failed", "require_subscriber"],
   ["nats://host/failed", "strict_stream"],
 ])("does not let %s discard a dead letter", async (uri, option) => {
   const plan = await createPlanner();

@@ -131,7 +131,7 @@ it("fails for a misspelled name and for a message that reaches no queue", option
   const failures = {
     'orders.jsonl "$AMQP?queue=orders"': "was not found",
     '"$AMQP?queue=orders" - --consume --wait 1': "was not found",
-    'orders.jsonl "$AMQP?exchange=events&subscribe_mode=true"': "no queue receives",
+    'orders.jsonl "$AMQP?exchange=events&subscribe_mode=true"': "no subscriber receives",
     '"$AMQP?exchange=events" - --drain': "stores no messages",
   };
   const expectFailure = async ([args, cause]: [string, string]) =>

@@ -101,6 +101,17 @@ it("does not suggest set_null alone for a NOT NULL column", async () => {
   expect((await run('mqb copy days.csv "$PG?table=days"')).stderr).toContain("set invalid_dates to clamp, or");
 });
 
+it("keeps the type of each JSON value through a CSV file", async () => {
+  const { succeed } = await setUp();
+  const rows = ['"123"', "123", '"true"', "true", '"null"', "null", '"{}"', '{"a": 1}', '"text"'];
+  await pg.run("CREATE TABLE a (id int PRIMARY KEY, v jsonb); CREATE TABLE b (LIKE a)");
+  await pg.run(`INSERT INTO a VALUES (-1, NULL), ${rows.map((json, id) => `(${id}, '${json}')`)}`);
+
+  await succeed('mqb copy "$PG?table=a" a.csv');
+  await succeed('mqb copy a.csv "$PG?table=b"');
+  expect(await pg.run("SELECT coalesce(v::text, 'none') FROM b ORDER BY id")).toEqual(["none", ...rows]);
+});
+
 it("exports tables", async () => {
   const { succeed, sqlite, linesOf } = await setUp();
   const create = `CREATE TABLE orders (id int PRIMARY KEY, tenant int NOT NULL); INSERT INTO orders VALUES ${values(range(1, 7), (id) => `${id}, ${id % 2}`)}`;

@@ -32,17 +32,49 @@ function expand(route: object) {
   return { ...check(config), config, options: Object.values(config["output"] as object)[0] };
 }
 
-it.each([
-  [{ mongodb: { url: "mongodb://h", database: "d", collection: "c", format: "raw" } }, true],
-  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto" } }, true],
-  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto", key: "id" } }, false],
-  [{ sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto", apply_changes: false } }, false],
-  [{ file: { path: "log.jsonl" } }, false],
-])("warns that the named endpoint %j inserts change events: %s", (endpoint, warns) => {
-  const references = { get: () => endpoint, names: () => ["named"] };
-  const { problems } = expandRoute("r", { from: CDC, to: [TABLE, { ref: "named" }] }, registry, { references });
+describe("a ref", () => {
+  const SQL = { sqlx: { url: "postgres://u@h/d", table: "t", columns: "auto" } };
+  const MONGODB = { mongodb: { url: "mongodb://h", database: "d", collection: "c" } };
+  const HOUSE = { clickhouse: { url: "http://h:8123", table: "t" } };
+  const KAFKA = { kafka: { url: "h:9092", topic: "orders" } };
+  const FILE = { file: { path: "log.jsonl" } };
+  const expandWith = (route: object, named: Record<string, unknown>) =>
+    expandRoute("r", route, registry, { references: { get: (name) => named[name], names: () => Object.keys(named) } });
 
-  expect(problems.map(({ code }) => code)).toEqual(warns ? ["MQB_CONFIG_CHANGES"] : []);
+  describe.each<[string, (endpoint: object) => object]>([
+    ["source", (from) => ({ from, to: "out.jsonl" })],
+    ["target", (to) => ({ from: CDC, to })],
+    ["branch", (branch) => ({ from: CDC, to: [TABLE, branch] })],
+    ["dead letter", (dead_letter) => ({ from: TOPIC, to: TABLE, dead_letter })],
+  ])("as a %s", (_, routeWith) => {
+    it.each([SQL, MONGODB, HOUSE, KAFKA, FILE])("expands like %j", (endpoint) => {
+      const { config, notices } = expandWith(routeWith(endpoint), {});
+      expect(config).toBeDefined();
+
+      const named = { first: { ref: "second" }, second: endpoint };
+      expect(expandWith(routeWith({ ref: "first" }), named)).toMatchObject({ config, notices });
+    });
+  });
+
+  it("runs its steps outside the middlewares of the endpoint, which keep their order", () => {
+    const [a, b, c] = [1, 2, 3].map((delay_ms) => ({ delay: { delay_ms } }));
+    const named = { source: { ...KAFKA, middlewares: [b, a] }, target: { fanout: [{ ...FILE, middlewares: [b, a] }] } };
+    const route = { from: { ref: "source", steps: [c] }, to: { ref: "wrapped", steps: [a] } };
+
+    expect(expandWith(route, { ...named, wrapped: { ref: "target", middlewares: [c, b] } }).config).toMatchObject({
+      input: { middlewares: [c, b, a] },
+      output: { fanout: [{ middlewares: [b, a] }], middlewares: [c, b, a] },
+    });
+  });
+
+  it.each([
+    [{}, "MQB_STANDARD_REF_UNKNOWN"],
+    [{ a: { ref: "b" }, b: { fanout: [{ ref: "a" }] } }, "MQB_CONFIG_CYCLE"],
+  ])("leaves a name that %j cannot resolve to validation", (named: Record<string, unknown>, code) => {
+    const { config } = expandWith({ from: TOPIC, to: { ref: "a" } }, named);
+    const references = { get: (name: string) => named[name], names: () => Object.keys(named) };
+    expect(checkRoute(registry, "r", config, references).problems).toMatchObject([{ code }]);
+  });
 });
 
 describe("apply_changes", () => {

@@ -3,6 +3,7 @@ import { batchOf, createBridge, createRegistry, describeError, endOfInput, Messa
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { plugins } from "./plugins.ts";
+import { scratchDir } from "./support.ts";
 
 const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
@@ -31,7 +32,8 @@ async function pass(message: Message, step: object, { changes = true, appliesCha
     from: { consumer, input: { changes } },
     to: { publisher, output: { appliesChanges } },
   });
-  const bridge = createBridge({ registry: createRegistry([...plugins, endpoints]), log: silentLogger });
+  const registry = createRegistry([...plugins, endpoints]);
+  const bridge = createBridge({ registry, log: silentLogger, baseDir: scratchDir() });
   const sides = [
     { input: { from: {}, middlewares: [step] }, output: { to: {} } },
     { input: { from: {} }, output: { to: {}, middlewares: [step] } },

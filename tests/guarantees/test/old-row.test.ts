@@ -2,6 +2,7 @@ import { batchOf, createBridge, createRegistry, endOfInput, type Handler, Messag
 import { CollectingPublisher, fakePlugin } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { plugins } from "./plugins.ts";
+import { scratchDir } from "./support.ts";
 
 const OLD_ROW = "mqb.change.old_row";
 const ENCRYPTION = { encryption: { key: Buffer.alloc(32, 7).toString("base64") } };
@@ -22,7 +23,8 @@ async function pass(message: Message, route: { input?: object; output?: object; 
   };
   const publisher = new CollectingPublisher();
   const endpoints = fakePlugin({ from: { consumer, input: { oldRows } }, to: { publisher } });
-  const bridge = createBridge({ registry: createRegistry([...plugins, endpoints]), log: silentLogger });
+  const registry = createRegistry([...plugins, endpoints]);
+  const bridge = createBridge({ registry, log: silentLogger, baseDir: scratchDir() });
   const input = { from: {}, middlewares: route.input ? [route.input] : [] };
   const output = { to: {}, middlewares: route.output ? [route.output] : [] };
   const running = bridge.route<unknown>("r", { input, output, handler: route.handler, exit_on_empty: true });

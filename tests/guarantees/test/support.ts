@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { batchOf, createBridge, createRegistry, endOfInput, Message, silentLogger } from "@mqb/core";
 import { fakePlugin, TempDir } from "@mqb/testkit";
 import { expect, onTestFinished } from "vitest";
@@ -35,8 +38,15 @@ const queue = fakePlugin({
 
 export const registry = createRegistry([...plugins, queue]);
 
+/** A `baseDir` for one test, so that a route's dead letters stay out of the checkout. */
+export function scratchDir(): string {
+  const path = mkdtempSync(join(tmpdir(), "mqb-test-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
 export function newBridge() {
-  const bridge = createBridge({ registry, log: silentLogger });
+  const bridge = createBridge({ registry, log: silentLogger, baseDir: scratchDir() });
   onTestFinished(async () => void (await bridge.stop({ graceMs: 0 })));
   return bridge;
 }

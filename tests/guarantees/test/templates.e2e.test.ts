@@ -61,7 +61,11 @@ describe("a reference to mqb.src.* turns on the source metadata", () => {
 
   it.each<[string, (to: (name: string) => object) => object, string[]]>([
     ["in a template", (to) => to(`\${metadata:${key}}`), ["0", "1", "2"]],
-    ["in a switch key", (to) => ({ switch: { metadata_key: key, cases: { "1": to("one") } } }), ["one"]],
+    [
+      "in a switch key",
+      (to) => ({ switch: { metadata_key: key, cases: { "0": to("a"), "1": to("b"), "2": to("c") } } }),
+      ["a", "b", "c"],
+    ],
     [
       "in an expression",
       (to) => ({ ...to("${payload:n}"), middlewares: [{ filter: `meta["${key}"] == "2"` }] }),

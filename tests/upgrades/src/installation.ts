@@ -5,7 +5,7 @@ import { runProcess } from "@mqb/testkit";
 import { runCommand, splitWords } from "../../../apps/cli/test/support/command.ts";
 import { Folder } from "./folder.ts";
 import { SERVERS, type Servers } from "./servers.ts";
-import { type Entries, mqttUrl, type System } from "./system.ts";
+import { type Entries, kafkaUrl, mqttUrl, type System } from "./system.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -112,7 +112,13 @@ export class Installation {
   }
 
   private environment(): NodeJS.ProcessEnv {
-    const env = { ...process.env, NAME: this.name, MQTT: mqttUrl(), MQB_PLUGIN_DIR: `${this.checkout}/plugins` };
+    const env = {
+      ...process.env,
+      NAME: this.name,
+      KAFKA: kafkaUrl(),
+      MQTT: mqttUrl(),
+      MQB_PLUGIN_DIR: `${this.checkout}/plugins`,
+    };
     for (const system of this.systems.values()) Object.assign(env, system.env);
     return env;
   }

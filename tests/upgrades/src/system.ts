@@ -23,6 +23,12 @@ export function serverUrl(server: string, path = ""): URL {
   return new URL(path, url);
 }
 
+export function kafkaUrl(): string {
+  const url = process.env["MQB_TEST_KAFKA_URL"];
+  if (!url) throw new Error("KAFKA is not running; start it with scripts/services up");
+  return url;
+}
+
 export function mqttUrl(): string {
   const url = serverUrl("MQTT");
   url.username = process.env["MQB_TEST_MQTT_USERNAME"] ?? "";

@@ -187,7 +187,9 @@ export const brokers = [
       return lab.drain(lab.payloads("a"), { aws: { endpoint_url, queue_url, region: "us-east-1", access_key: "a" } });
     },
   ),
-  claim("mqtt: credentials in the URL", { mqBridge: "fails", mqb: "ends" }, (lab) => {
+  claim("mqtt: credentials in the URL", { mqBridge: "fails", mqb: "ends" }, async (lab) => {
+    const { client } = await mqtt(lab);
+    await client.subscribeAsync(lab.name);
     const url = variable("MQTT_URL").replace("://", `://${variable("MQTT_USERNAME")}:${variable("MQTT_PASSWORD")}@`);
     return lab.drain(lab.payloads("a"), { mqtt: { url, topic: lab.name } });
   }),

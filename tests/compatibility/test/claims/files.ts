@@ -103,7 +103,7 @@ export const files = [
   ),
   claim(
     "a payload that contains a long delimiter",
-    { mqBridge: "ends", mqb: "fails", log: "contains the delimiter" },
+    { mqBridge: "ends", mqb: "fails", log: "split at the delimiter" },
     (lab) => lab.drain(lab.payloads("a##b"), raw("out", { delimiter: "##" })),
   ),
   claim(

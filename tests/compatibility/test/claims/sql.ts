@@ -230,8 +230,8 @@ export const sql = [
   claim("write: hex for bytea", { mqBridge: ["\\x66663030"], mqb: ["\\xff00"] }, store(postgres, "bytea", '"ff00"')),
   claim(
     "write: a short value for binary(4)",
-    { mqBridge: ["78000000"], mqb: [], log: "shorter than" },
-    store(mariadb, "binary(4)", '"x"', "hex(v)"),
+    { mqBridge: ["37380000"], mqb: [], log: "shorter than" },
+    store(mariadb, "binary(4)", '"78"', "hex(v)"),
   ),
   claim(
     "write: trailing spaces for char(4)",

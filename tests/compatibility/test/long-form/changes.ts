@@ -57,7 +57,7 @@ const afterBackfill = (state: object) => async (lab: Lab) => {
 const withoutTruncate = (...stored: unknown[]): Claim["expected"] => ({
   mqBridge: ["ends", ...stored],
   mqb: ["fails", ...stored],
-  log: "dropped 1 messages",
+  log: "dead-lettered 1 messages",
 });
 
 export const changes: Claim[] = [

@@ -158,9 +158,9 @@ export const files: Claim[] = [
     archive((lab) => through(store(lab), FILTER)),
   ),
   same("objects after a transform that rejects", BY_TIME, archive(store, [{ transform: { mapping: { id: "$.id" } } }])),
-  same(
+  claim(
     "objects after a switch without a default",
-    BY_TIME,
+    { mqBridge: BY_TIME, mqb: ["fails", "DATE/ID.jsonl"], log: "meets none of the conditions" },
     archive((lab) => ({ switch: { when: [{ if: "id != 2", to: store(lab) }] } })),
   ),
   same("objects of a filtered file", BY_TIME, async (lab) => [

@@ -12,24 +12,39 @@ const insert =
   };
 
 export const values: Claim[] = [
-  same("columns: auto lets PostgreSQL round", ["0.30|2|2024-01-02|03:04:05"], async (lab) => {
-    const db = await postgres(lab, "CREATE TABLE t (price numeric(10,2), n int, day date, at time)");
-    const row = '{"price":0.30000000000000004,"n":2.5,"day":"2024-01-02 03:04:05","at":"2024-01-02 03:04:05"}';
+  same("columns: auto lets PostgreSQL round", ["0.30|2024-01-02|03:04:05"], async (lab) => {
+    const db = await postgres(lab, "CREATE TABLE t (price numeric(10,2), day date, at time)");
+    const row = '{"price":0.30000000000000004,"day":"2024-01-02 03:04:05","at":"2024-01-02 03:04:05"}';
     await lab.drain(lab.payloads(row), table(db, AUTO));
     return db.query("TABLE t");
   }),
-  same("insert_query lets PostgreSQL round", ["0.30|1999"], async (lab) => {
-    const db = await postgres(lab, "CREATE TABLE t (price numeric(10,2), cents int)");
-    const insert_query = "INSERT INTO t (price, cents) VALUES (${payload:price}, ${payload:cents})";
-    const row = '{"price":0.30000000000000004,"cents":1998.9999999999998}';
+  same("insert_query lets PostgreSQL round", ["0.30"], async (lab) => {
+    const db = await postgres(lab, "CREATE TABLE t (price numeric(10,2))");
+    const insert_query = "INSERT INTO t (price) VALUES (${payload:price})";
+    const row = '{"price":0.30000000000000004}';
     await lab.drain(lab.payloads(row), table(db, { insert_query }));
     return db.query("TABLE t");
   }),
-  same("columns: auto lets MariaDB round", ["0.30|2|2024-01-02"], async (lab) => {
-    const db = await mariadb(lab, "CREATE TABLE t (price decimal(10,2), n int, day date)");
-    await lab.drain(lab.payloads('{"price":0.30000000000000004,"n":1.5,"day":"2024-01-02 03:04:05"}'), table(db, AUTO));
+  same("columns: auto lets MariaDB round", ["0.30|2024-01-02"], async (lab) => {
+    const db = await mariadb(lab, "CREATE TABLE t (price decimal(10,2), day date)");
+    await lab.drain(lab.payloads('{"price":0.30000000000000004,"day":"2024-01-02 03:04:05"}'), table(db, AUTO));
     return db.query("SELECT * FROM t");
   }),
+  claim(
+    "write: a fraction for an integer",
+    { mqBridge: ["2"], mqb: [], log: "fraction" },
+    store(postgres, "int", "2.5"),
+  ),
+  claim(
+    "write: a fraction for MariaDB's integer",
+    { mqBridge: ["2"], mqb: [], log: "fraction" },
+    store(mariadb, "int", "1.5"),
+  ),
+  claim(
+    "clickhouse: a fraction for an integer, an offset, and a row without a known field",
+    { mqBridge: ["0|1970-01-01 00:00:00", "2|2026-01-02 08:00:00"], mqb: ["2|2026-01-02 08:00:00"] },
+    insert("n Int32, at DateTime('UTC')", '{"n":1.5}', '{"n":2,"at":"2026-01-02T10:00:00+02:00"}', '{"x":1}'),
+  ),
   same(
     "clickhouse: an unknown field, and null for a column that is not nullable",
     ["1|b", "2|a", "3|"],
@@ -46,9 +61,9 @@ export const values: Claim[] = [
 
   same("write: JSON text for jsonb", ["1"], store(postgres, "jsonb", JSON.stringify('{"a":1}'), "v->>'a'")),
   claim("write: other text for jsonb", { mqBridge: [], mqb: ['"hello"'] }, store(postgres, "jsonb", '"hello"')),
-  same(
+  claim(
     "write: an offset for a timestamp",
-    ["2026-01-02 10:00:00"],
+    { mqBridge: ["2026-01-02 10:00:00"], mqb: ["2026-01-02 08:00:00"] },
     store(postgres, "timestamp", '"2026-01-02T10:00:00+02:00"'),
   ),
   same("read: char(4)", ["ends", '{"id":1,"v":"ab"}'], load(postgres, "char(4)", "'ab'")),

@@ -243,8 +243,10 @@ export const SERVERS: Readonly<Record<string, CreateAccount>> = {
     const settings = await folder.write("conf", `password_file ${folder.file("users")}\nlistener ${port} 127.0.0.1\n`);
     await startServer(join(bin, "../sbin/mosquitto"), "-c", settings).line(/running/);
     return {
-      uri: (login) => `mqtt://${login}127.0.0.1:${port}/log`,
-      endpoint: (login) => ({ mqtt: { url: `mqtt://${login}127.0.0.1:${port}`, topic: "log" } }),
+      uri: (login) => `mqtt://${login}127.0.0.1:${port}/log?require_subscriber=false`,
+      endpoint: (login) => ({
+        mqtt: { url: `mqtt://${login}127.0.0.1:${port}`, topic: "log", require_subscriber: false },
+      }),
       options: loginOf(user),
     };
   },

@@ -36,4 +36,4 @@ tests:
         alertname: MqbMessagesDropped
         exp_alerts:
           - exp_labels: { job: mqb, route: b, severity: critical }
-            exp_annotations: { summary: Route b dropped failed messages; add a dead_letter to keep them }
+            exp_annotations: { summary: "Route b dropped messages, or its source lost some; see its log" }

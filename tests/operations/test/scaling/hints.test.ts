@@ -48,7 +48,7 @@ const SOURCES: [string, object, Scaling, ...([object, Scaling] | [])][] = [
   ["kafka", { url: "h:9092", topic: "t" }, "independent", { group_id: "g" }, "shared"],
   ["mongodb", { ...collection, consume: "consumer" }, "shared"],
   ["mongodb", { ...collection, consume: "capture_new" }, "independent", { cursor_id: "c" }, "standby"],
-  ["mqtt", { url: "mqtt://h", topic: "t" }, "independent", { topic: "$share/g/t" }, "shared"],
+  ["mqtt", { url: "mqtt://h", topic: "t" }, "independent", { topic: "$share/g/t", keep_subscription: true }, "shared"],
   ["mysql_cdc", { url: "mysql://h/db", ...stored }, "standby", { consume: "snapshot" }, "independent"],
   ["nats", { url: "nats://h", stream: "s", subject: "t" }, "shared", { subscriber_mode: true }, "independent"],
   ["object_store", { url: "s3://bucket/prefix" }, "independent", stored, "standby"],

@@ -37,6 +37,24 @@ export const DEAD_LETTERS: Record<string, Scenario> = {
     },
   },
   "dlq-step": { ...rejectedByTable({ steps: [{ dlq: { endpoint: "dead.jsonl" } }] }), formats: {} },
+  // Only the long form continues after a rejected message, which it saves in its folder.
+  "letter-file": {
+    ...rejectedByTable({}),
+    route: {
+      input: { file: { path: "in.jsonl", format: "raw" } },
+      output: { sqlx: { url: "${PG}", table: "orders", columns: "auto" } },
+      exit_on_empty: true,
+    },
+    async resume(installation) {
+      const { stdout } = await installation.succeed("dlq list $NAME");
+      assert.deepEqual(idsIn(stdout).sort(), [2, 3], stdout);
+      for (const command of [REPLAY, REPLAY, RUN]) await installation.succeed(command);
+    },
+    formats: {
+      letter: raiseField(/mqb-route-\w+\/dead-letters\.jsonl$/, "mqb.dlq.format"),
+      "replay journal": raiseField(/replayed/, "mqb.dlq.format"),
+    },
+  },
   // The handler was a step, and the route is rewritten as the changelog says. Each letter must pass each step once.
   "handler-step": {
     onlyIn: "0.1.0",

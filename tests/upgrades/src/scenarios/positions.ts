@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import { utimesSync } from "node:fs";
 import { connectAsync } from "mqtt";
+import type { Installation } from "../installation.ts";
 import { edit, raiseField, type Scenario } from "../scenario.ts";
-import { mqttUrl } from "../system.ts";
+import { kafkaUrl, mqttUrl } from "../system.ts";
 import { appendToInput, idsAt, insertOrders, jsonLines, ORDERS, outputIds, RUN, tableIds } from "./parts.ts";
 
 const checkpointIn = (keys: RegExp) => raiseField(keys, "mqb_checkpoint");
@@ -9,6 +11,21 @@ const fromOrders = { servers: ["postgres"], feed: insertOrders("postgres") } as 
 const fileToFile = { command: RUN, feed: appendToInput, delivered: outputIds };
 const GROUP = { file: { path: "in.jsonl", format: "raw", mode: "group_subscribe", group_id: "readers" } };
 const OUTPUT = { file: { path: "out.jsonl", format: "raw" } };
+const GROUP_FILE = ".mqb/mqb-route-upgrade_kafka_subscriber/kafka-group.json";
+const CHANGES = { url: "${PG}", publication: "upgrade_slot", slot_name: "upgrade_slot" };
+
+async function publish(installation: Installation, ids: readonly number[]): Promise<void> {
+  installation.files.write("in.jsonl", jsonLines(ids));
+  await installation.succeed(`copy in.jsonl "kafka://${kafkaUrl()}/$NAME"`);
+}
+
+/** A slot has only the changes after its creation, so the rows are inserted again. */
+async function captureWithNewSlot(installation: Installation, ids: readonly number[]): Promise<void> {
+  await installation.server("postgres").query("DELETE FROM orders");
+  await installation.succeed(RUN);
+  await insertOrders("postgres")(installation, ids);
+  await installation.succeed(RUN);
+}
 
 /** Unless a scenario names its position, mqb derives the id. If that changed, the first messages would arrive again. */
 export const POSITIONS: Record<string, Scenario> = {
@@ -115,6 +132,47 @@ export const POSITIONS: Record<string, Scenario> = {
     resume: (installation) => installation.runUntil(RUN, () => outputIds(installation).includes(6), "SIGTERM"),
     delivered: outputIds,
     formats: { subscription: edit(/subscription\.json$/, (text) => text.replace("{", '{"mqb_format_2": "",')) },
+  },
+  // The broker keeps the offsets across the upgrade, under the group that the file names.
+  "kafka-subscriber": {
+    route: { input: { kafka: { url: "${KAFKA}" } }, output: OUTPUT },
+    command: RUN,
+    feed: publish,
+    async record(installation) {
+      await installation.runUntil(
+        RUN,
+        () => installation.files.read(GROUP_FILE).includes(installation.name),
+        "SIGTERM",
+      );
+      await publish(installation, [1, 2, 3]);
+      await installation.runUntil(RUN, () => outputIds(installation).includes(3), "SIGTERM");
+    },
+    async afterRestore(installation) {
+      const [group] = /event-sub-[\w-]+/.exec(installation.files.read(GROUP_FILE)) ?? [];
+      if (group === undefined) return;
+      await publish(installation, [1, 2, 3]);
+      await installation.succeed(`copy "kafka://${kafkaUrl()}/$NAME?group_id=${group}" null: --drain`);
+    },
+    resume: (installation) => installation.runUntil(RUN, () => outputIds(installation).includes(6), "SIGTERM"),
+    delivered: outputIds,
+    formats: { group: raiseField(/kafka-group\.json$/) },
+    headers: [/kafka-group\.json$/],
+  },
+  // A restore drops the slot, which the route must notice from the record in its folder.
+  "used-slot": {
+    servers: ["postgres"],
+    route: { input: { postgres_cdc: { ...CHANGES, create_publication: true } }, output: OUTPUT, exit_on_empty: true },
+    command: RUN,
+    feed: insertOrders("postgres", "PRIMARY KEY"),
+    record: (installation) => captureWithNewSlot(installation, [1, 2, 3]),
+    async resume(installation) {
+      assert.match((await installation.run(RUN)).stderr, /was dropped or lost/);
+      await installation.succeed("checkpoint reset --route $NAME");
+      await captureWithNewSlot(installation, [4, 5, 6]);
+    },
+    delivered: outputIds,
+    formats: { "slot record": checkpointIn(/slots\.json$/) },
+    headers: [/slots\.json$/],
   },
   sequence: {
     ...fileToFile,
