@@ -31,16 +31,22 @@ else await main(Number(flags.requests));
 async function main(count) {
   const path = join(scratchFolder(), "out.jsonl");
   const tools = {
-    mqb: (mqb) => measureOnce(listenerCommand(mqb, path), path, count),
+    mqb: (mqb) => measureOnce(listenerCommand(mqb, path, { fsync: "off" }), path, count),
     "plain loop": () => measureOnce([process.execPath, import.meta.filename, "--loop", path], path, count),
     "mq-bridge": () => measureOnce(listenerCommand(MQ_BRIDGE, path), path, count),
   };
   const title = `HTTP, ${CONNECTIONS} connections`;
-  print([await compare({ title, count, target: { tool: "mq-bridge", ratio: 0.9 }, tools }, flags)], flags);
+  const target = { tool: "mq-bridge", ratio: 0.9 };
+  const synced = { mqb: (mqb) => measureOnce(listenerCommand(mqb, path), path, count) };
+  const comparisons = [
+    await compare({ title: `${title}, no sync`, count, target, tools }, flags),
+    await compare({ title: `${title}, shared syncs`, count, tools: synced }, flags),
+  ];
+  print(comparisons, flags);
 }
 
-function listenerCommand(bridge, path) {
-  const route = { input: { http: { url: `${HOST}:${PORT}` } }, output: { file: { path, format: "raw" } } };
+function listenerCommand(bridge, path, options = {}) {
+  const route = { input: { http: { url: `${HOST}:${PORT}` } }, output: { file: { path, format: "raw", ...options } } };
   return routeCommand(bridge, `${path}.yaml`, "listener", route);
 }
 

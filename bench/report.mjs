@@ -194,7 +194,7 @@ ${comparisonTable(handler)}
 
 ## HTTP listener
 
-Requests into a file, each answered after its write. Startup is excluded.
+Requests into a file, each answered after its write. By default, mqb also waits for a sync; mq-bridge never does, so they are compared with \`fsync: off\`. Startup is excluded.
 
 ${comparisonTable(http)}
 
