@@ -1,7 +1,7 @@
 /** The API for authors of endpoints, middlewares and state stores. */
 
 export { nearest } from "./config/nearest.ts";
-export { isMap } from "./config/value-type.ts";
+export { isMap } from "./contract/value-type.ts";
 export * from "./contract/abort.ts";
 export type * from "./contract/backlog.ts";
 export * from "./contract/backoff.ts";

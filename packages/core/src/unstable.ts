@@ -26,7 +26,7 @@ export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
-export { Problems } from "./config/problem.ts";
+export { Problems } from "./contract/problem.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
 export { letterFilePath, ROUTE_PREFIX, routeFolder, routePositionName } from "./config/route-folder.ts";
 export { isShortRoute } from "./config/short-form.ts";

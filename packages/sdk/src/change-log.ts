@@ -2,7 +2,7 @@
 // default, and suits a log of events. A target that holds the current rows would silently miss their updates and deletes.
 
 import { describeError, kindOf, type Metadata, type OpenContext } from "@mqb/core/plugin";
-import { CHANGE_METADATA, type ChangeMode } from "./change-event.ts";
+import { CHANGE_METADATA, type ChangeMode } from "./tables/changes/change-event.ts";
 import { changeErrors } from "./errors.ts";
 
 /**

@@ -27,7 +27,7 @@ export { replayErrors } from "./commands/replay-errors.ts";
 export type { ReadableColumn, ReadableTable, TableReader } from "./commands/table-reader.ts";
 export { type EndpointTraits, type StepTraits, tableTraits } from "./commands/traits.ts";
 export type { ConnectorCommands } from "./connector/define.ts";
-export { withAbsoluteTimes } from "./relative-times.ts";
+export { withAbsoluteTimes } from "./commands/relative-times.ts";
 export { withOverwrite } from "./sink/overwrite.ts";
 export { restartDefault } from "./source/restart.ts";
 

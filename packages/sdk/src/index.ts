@@ -27,9 +27,9 @@ export {
   type SlowStep,
 } from "@mqb/core/plugin";
 export type { UriOptions } from "./connector/uri.ts";
-export { Diagnostics } from "./diagnostics.ts";
+export { Diagnostics } from "./options/diagnostics.ts";
 export { diagnosticOf } from "./errors.ts";
-export { field, formatField, integer, milliseconds } from "./fields.ts";
+export { field, formatField, integer, milliseconds } from "./options/fields.ts";
 
 // Messages, batches and ids.
 export {
@@ -50,7 +50,7 @@ export {
 } from "@mqb/core/plugin";
 
 // Sources: a subscription, a polled queue, or a log with a stored position.
-export { checkpointKey, stateStorage, storedCheckpoint } from "./checkpoint.ts";
+export { checkpointKey, stateStorage, storedCheckpoint } from "./state/checkpoint.ts";
 export type { Checkpoint, CheckpointContext } from "./commands/checkpoint.ts";
 export type { Source } from "./connector/types.ts";
 export { type CursorReader, cursorSource, type CursorSourceOptions, type Page, resumeCursor } from "./source/cursor.ts";
@@ -100,7 +100,7 @@ export {
 } from "@mqb/core/plugin";
 export { batchStage, eachMessage, inputStage, outputStage, type StageFactory } from "./stage/define.ts";
 export type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./stage/types.ts";
-export { wrapConsumer, wrapPublisher } from "./wrap.ts";
+export { wrapConsumer, wrapPublisher } from "./stage/wrap.ts";
 
 // The runtime's contract, for an endpoint that the sources and sinks above do not fit.
 export {
@@ -123,7 +123,7 @@ export {
   reject,
   reply,
 } from "@mqb/core/plugin";
-export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./capabilities.ts";
+export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./options/capabilities.ts";
 export { AckTracker, finishedPrefix, firstNack, type Span } from "./source/ack-tracker.ts";
 
 // Metadata as headers, and metadata from senders that are not trusted.
@@ -135,9 +135,9 @@ export {
   OmittedMetadata,
   PACKED_METADATA,
   unpackMetadata,
-} from "./headers.ts";
-export { outgoingMetadata, savedMetadata } from "./metadata.ts";
-export { acceptMetadata, checkTrust, trustMetadataField } from "./trust.ts";
+} from "./metadata/headers.ts";
+export { outgoingMetadata, savedMetadata } from "./metadata/metadata.ts";
+export { acceptMetadata, checkTrust, trustMetadataField } from "./metadata/trust.ts";
 
 // Templates: options whose value depends on the message.
 export { requireSubscriber } from "./sink/require-subscriber.ts";
@@ -178,8 +178,8 @@ export {
   storeScheme,
   type WriteResult,
 } from "@mqb/core/plugin";
-export { type RouteKey, routeKey } from "./route-key.ts";
-export { StoredFormat } from "./stored-format.ts";
+export { type RouteKey, routeKey } from "./state/route-key.ts";
+export { StoredFormat } from "./state/stored-format.ts";
 
 // Time, cancellation, concurrency and logging.
 export {

@@ -27,12 +27,12 @@ export {
   readChangeEvent,
   TOMBSTONE_REMEDY,
   writeChangeEvent,
-} from "./change-event.ts";
+} from "./tables/changes/change-event.ts";
 // Reading a table once, or by a cursor column.
-export { parseTypedPosition } from "./checkpoint.ts";
+export { parseTypedPosition } from "./state/checkpoint.ts";
 export { scanErrors } from "./errors.ts";
-export { type CellTarget, CellTypes } from "./inference/cell-types.ts";
-export { conventionHint, unixTimeHint } from "./inference/convention-hint.ts";
+export { type CellTarget, CellTypes } from "./tables/inference/cell-types.ts";
+export { conventionHint, unixTimeHint } from "./tables/inference/convention-hint.ts";
 export {
   fitsInferred,
   INFERRED_TYPES,
@@ -40,20 +40,25 @@ export {
   type StringRule,
   toInferredValue,
   valueFitsInferred,
-} from "./inference/inferred-type.ts";
-export { inferFields, readPrefix, stringRuleOf } from "./inference/prefix.ts";
-export type { StoredType } from "./inference/stored-type.ts";
+} from "./tables/inference/inferred-type.ts";
+export { inferFields, readPrefix, stringRuleOf } from "./tables/inference/prefix.ts";
+export type { StoredType } from "./tables/inference/stored-type.ts";
 // Exact values of each column type.
-export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./json-nulls.ts";
-export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./sink/document-key.ts";
-export { InputTables } from "./sink/input-tables.ts";
-export { declareResumedCopy, earlierRowsWarning, findsEarlierRows, isOneTimeCopy } from "./sink/repeated-copy.ts";
-export { checkUniqueId, type RowId } from "./sink/unique-id.ts";
-export { declareUpserts, outputUpserts, withNullRows } from "./source/null-rows.ts";
-export { OverlappingCursor } from "./source/overlap.ts";
+export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./tables/values/json-nulls.ts";
+export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./tables/changes/document-key.ts";
+export { InputTables } from "./tables/sink/input-tables.ts";
+export {
+  declareResumedCopy,
+  earlierRowsWarning,
+  findsEarlierRows,
+  isOneTimeCopy,
+} from "./tables/sink/repeated-copy.ts";
+export { checkUniqueId, type RowId } from "./tables/changes/unique-id.ts";
+export { declareUpserts, outputUpserts, withNullRows } from "./tables/source/null-rows.ts";
+export { OverlappingCursor } from "./tables/source/overlap.ts";
 export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
-export { openScan, type ScanPage, type ScanReader } from "./source/scan.ts";
-export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./source/ties.ts";
+export { openScan, type ScanPage, type ScanReader } from "./tables/source/scan.ts";
+export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./tables/source/ties.ts";
 export {
   formatDate,
   formatIsoInstant,
@@ -63,7 +68,7 @@ export {
   parseDate,
   parseTime,
   parseTimestamp,
-} from "./temporal.ts";
+} from "./tables/values/temporal.ts";
 export {
   compileConverter,
   readBoolean,
@@ -77,7 +82,7 @@ export {
   readTimestamp,
   toRfc3339,
   type ValueConverter,
-} from "./typed-values.ts";
+} from "./tables/values/typed-values.ts";
 
 // JSON that keeps every digit of its numbers.
 export {

@@ -1,5 +1,10 @@
 import { expect, it } from "vitest";
-import { type ChangeEvent, formatChangeKey, readChangeEvent, writeChangeEvent } from "../src/change-event.ts";
+import {
+  type ChangeEvent,
+  formatChangeKey,
+  readChangeEvent,
+  writeChangeEvent,
+} from "../src/tables/changes/change-event.ts";
 
 it("formats a key independently of column order and keeps every digit", () => {
   const fields = Object.entries({ tenant: '"eu"', id: "9007199254740993" });

@@ -1,7 +1,7 @@
 import { FakeClock, isPending } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { storedCheckpoint } from "../src/index.ts";
-import { currentProcess } from "../src/process-identity.ts";
+import { currentProcess } from "../src/state/process-identity.ts";
 import { type CheckpointStorage, hasExited } from "../src/unstable.ts";
 
 /** Above the largest pid on Linux. */

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { batchOf, Message } from "../src/index.ts";
-import { OverlappingCursor } from "../src/source/overlap.ts";
-import type { OpenPass } from "../src/source/ties.ts";
+import { OverlappingCursor } from "../src/tables/source/overlap.ts";
+import type { OpenPass } from "../src/tables/source/ties.ts";
 import { systemClock } from "@mqb/core/plugin";
 
 const START = Date.parse("2026-01-01T00:00:00Z");

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { eventually } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { currentProcess } from "../src/process-identity.ts";
+import { currentProcess } from "../src/state/process-identity.ts";
 import { hasExited } from "../src/unstable.ts";
 
 function spawnProcess(): number {

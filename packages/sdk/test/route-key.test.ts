@@ -1,6 +1,6 @@
 import { FakeScope, fakeContext } from "@mqb/testkit";
 import { expect, test } from "vitest";
-import { routeKey } from "../src/route-key.ts";
+import { routeKey } from "../src/state/route-key.ts";
 
 const listKey = (name: string) => routeKey<string[]>(name, () => []);
 

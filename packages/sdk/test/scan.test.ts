@@ -1,7 +1,7 @@
 import { fakeContext, texts } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
 import { ACK, batchOf, Message } from "../src/index.ts";
-import { openScan, type ScanReader } from "../src/source/scan.ts";
+import { openScan, type ScanReader } from "../src/tables/source/scan.ts";
 import { never } from "./support.ts";
 
 it("repeats only the unfinished rows of a delivery after a reconnect", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { StoredFormat } from "../src/stored-format.ts";
+import { StoredFormat } from "../src/state/stored-format.ts";
 
 const parse = (text: string, required?: string[]) => new StoredFormat(1).parse("the store", text, required);
 

@@ -15,9 +15,9 @@ import type { Checkpoint, CheckpointContext } from "@mqb/sdk";
 import type { ProbeContext, ProbeResult } from "@mqb/sdk/commands";
 import type { PassStart } from "@mqb/sdk/tables";
 import type { CheckpointStorage } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "./config.ts";
-import type { NameRules, TableName } from "./table-name.ts";
-import type { ValueConfig, ValueOptions } from "./value-format.ts";
+import type { SqlxConfig } from "./options/config.ts";
+import type { NameRules, TableName } from "./options/table-name.ts";
+import type { ValueConfig, ValueOptions } from "./options/value-format.ts";
 
 declare module "@mqb/core/plugin" {
   interface PluginServices {

@@ -9,17 +9,17 @@ import { withLogin } from "@mqb/net/unstable";
 import { codeOf, resumeCursor } from "@mqb/sdk";
 import { isRoutePosition, type RawConfig, type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_METADATA, JSON_NULLS } from "@mqb/sdk/tables";
-import { changeCapabilities, changesOf, slotFor } from "./change-capture.ts";
+import { changeCapabilities, changesOf, slotFor } from "./source/change-capture.ts";
 import { check } from "./check/check.ts";
 import { isStateStore } from "./checkpoint/checkpoint.ts";
-import { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
-import { copy, traits } from "./copy.ts";
+import { keyNames, type SqlxConfig, sqlxSchema } from "./options/config.ts";
+import { copy, traits } from "./commands/copy.ts";
 import { errors, invalidConfig } from "./errors.ts";
 import { identity, restartWarning, tableLocation } from "./identity.ts";
 import { CURSOR_KEY, TABLE_KEY } from "./metadata.ts";
-import { openCheckpoint, openInput } from "./open-input.ts";
-import { openOutput } from "./open-output.ts";
-import { probe } from "./probe.ts";
+import { openCheckpoint, openInput } from "./source/open-input.ts";
+import { openOutput } from "./sink/open-output.ts";
+import { probe } from "./commands/probe.ts";
 import { ROUTE_SOURCE } from "./route-source.ts";
 import { OVERWRITES, replayCapabilities, replayEffect } from "./sink/idempotence.ts";
 import {
@@ -33,8 +33,8 @@ import {
 import { openBacklog } from "./source/backlog.ts";
 import { STATE_TABLE } from "./state/state-store.ts";
 import { isOutbox, isQueue } from "./statement/select.ts";
-import { outputDefaults } from "./uri.ts";
-import { withValueFormat } from "./value-format.ts";
+import { outputDefaults } from "./options/uri.ts";
+import { withValueFormat } from "./options/value-format.ts";
 
 /** The endpoint for all SQL databases. The URL's scheme selects the driver. */
 export const sqlx = defineEndpoint<SqlxConfig>({

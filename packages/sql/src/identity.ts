@@ -7,9 +7,9 @@ import {
   type RawConfig,
   selectionTokens,
 } from "@mqb/sdk/commands";
-import type { SqlxConfig } from "./config.ts";
+import type { SqlxConfig } from "./options/config.ts";
 import type { Dialect } from "./contract.ts";
-import { dialectFor } from "./database.ts";
+import { dialectFor } from "./connection/database.ts";
 
 type Context = Pick<IdentityContext, "baseDir" | "service">;
 

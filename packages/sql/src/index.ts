@@ -3,7 +3,7 @@
  * @module
  */
 
-export type { SqlxOptions } from "./config.ts";
+export type { SqlxOptions } from "./options/config.ts";
 export { defineSqlDriver } from "./driver/define.ts";
 export type {
   DriverColumn,

@@ -3,25 +3,25 @@
  * @module
  */
 
-export type { Catalog } from "./catalog.ts";
-export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./change-capture.ts";
-export { keyNames, type SqlxConfig, sqlxSchema } from "./config.ts";
+export type { Catalog } from "./commands/catalog.ts";
+export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./source/change-capture.ts";
+export { keyNames, type SqlxConfig, sqlxSchema } from "./options/config.ts";
 export type * from "./contract.ts";
-export { requireFilePerTable, withStandardFormat } from "./copy.ts";
+export { requireFilePerTable, withStandardFormat } from "./commands/copy.ts";
 export { CopyBatch, changeMetadata, copyColumnOf, copyLinesOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
-export { driverFor, requiringTable, settingsOf, textRows, toDescription } from "./database.ts";
+export { driverFor, requiringTable, settingsOf, textRows, toDescription } from "./connection/database.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { captureIdentity, databaseLocation } from "./identity.ts";
-export { countEscapes, writeEscaped, writeEscapedByte } from "./json-escape.ts";
-export { DDL_LOCK_TIMEOUT_SECS, type LockWatch } from "./locks.ts";
+export { countEscapes, writeEscaped, writeEscapedByte } from "./source/json-escape.ts";
+export { DDL_LOCK_TIMEOUT_SECS, type LockWatch } from "./connection/locks.ts";
 export { SQL_CONTROL_KEYS } from "./metadata.ts";
-export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } from "./pool.ts";
-export { IDLE_TRANSACTION_SECONDS, Reservation } from "./reservation.ts";
-export type { RowQuery, ServerSession } from "./server-session.ts";
-export { type ConnectionWatch, SessionMonitor } from "./sessions.ts";
-export { storageOf } from "./sink/cast.ts";
-export { ColumnMap, UNNAMED_COLUMN } from "./sink/column-map.ts";
+export { afterGrace, endPool, IDLE_LEASE_SECONDS, poolTimeout, unavailable } from "./connection/pool.ts";
+export { IDLE_TRANSACTION_SECONDS, Reservation } from "./connection/reservation.ts";
+export type { RowQuery, ServerSession } from "./connection/server-session.ts";
+export { type ConnectionWatch, SessionMonitor } from "./connection/sessions.ts";
+export { storageOf } from "./sink/values/cast.ts";
+export { ColumnMap, UNNAMED_COLUMN } from "./sink/rows/column-map.ts";
 export type { ForeignKey, LoadPlan, TableChanges, TableLoad } from "./sink/load/contract.ts";
 export type { ListedForeignKey } from "./sink/load/foreign-keys.ts";
 export type { LoadJob } from "./sink/load/load-job.ts";
@@ -32,7 +32,7 @@ export type { TableSetup } from "./sink/open-table.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
 export { writeUncovered } from "./sink/position/positioned-write.ts";
 export { POSITION_SQL, POSITIONS_TABLE, type RowLocks, STANDARD_ROW_LOCKS } from "./sink/position/row-locks.ts";
-export { copyVerbatim, isInteger } from "./sink/row-text.ts";
+export { copyVerbatim, isInteger } from "./sink/rows/row-text.ts";
 export { OWNER_MARK, TableDdl, type TableDefinition } from "./sink/schema/ddl.ts";
 export { hasUniqueKey, sameNames } from "./sink/schema/keys.ts";
 export { ColumnNames } from "./sink/schema/names.ts";
@@ -51,8 +51,8 @@ export {
   type Conversions,
   conversionsOf,
   convertValue,
-} from "./sink/unstorable.ts";
-export { readText, wellFormed } from "./sink/values.ts";
+} from "./sink/values/unstorable.ts";
+export { readText, wellFormed } from "./sink/values/values.ts";
 export { claimMethods, queueTypes, retryOnDeadlock } from "./source/claims.ts";
 export { followColumns } from "./source/follow-columns.ts";
 export { cursorColumns, isUnique, orderColumns, positionOf, positionValues } from "./source/keyset.ts";
@@ -74,19 +74,19 @@ export {
   quoteIdentifier,
   quoteString,
   type TableName,
-} from "./table-name.ts";
+} from "./options/table-name.ts";
 export {
   compareTables,
   type SourceTable,
   sourceTableName,
   splitTableList,
   TablePatterns,
-} from "./table-pattern.ts";
-export { cdcScheme, sqlScheme } from "./uri.ts";
+} from "./options/table-pattern.ts";
+export { cdcScheme, sqlScheme } from "./options/uri.ts";
 export {
   type ValueOptions,
   valueOptionSchemas,
   valueOptionsOf,
   withValueFormat,
   writeRfc3339,
-} from "./value-format.ts";
+} from "./options/value-format.ts";

@@ -1,7 +1,7 @@
 import type { CheckContext, InputCapabilities, OpenContext } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { check } from "../src/check/check.ts";
-import { type SqlxConfig, sqlxSchema } from "../src/config.ts";
+import { type SqlxConfig, sqlxSchema } from "../src/options/config.ts";
 import type { ChangeCapture, ChangeSettings } from "../src/contract.ts";
 import { sqlx } from "../src/endpoint.ts";
 

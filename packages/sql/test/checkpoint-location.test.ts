@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { checkpointLocation } from "../src/checkpoint/checkpoint.ts";
-import type { SqlxConfig } from "../src/config.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
 
 it.each([
   ["orders.json", { url: "orders.json" }],

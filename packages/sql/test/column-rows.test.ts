@@ -3,9 +3,9 @@ import { slabBatch } from "@mqb/core/unstable";
 import { recordingLogger } from "@mqb/testkit";
 import { describe, expect, it, vi } from "vitest";
 import type { ColumnInfo, PreparedInsert } from "../src/contract.ts";
-import { ColumnRows, type ColumnSetup } from "../src/sink/column-rows.ts";
-import type { FieldTypes } from "../src/sink/convert.ts";
-import { dependsOnOtherRows } from "../src/sink/groups.ts";
+import { ColumnRows, type ColumnSetup } from "../src/sink/rows/column-rows.ts";
+import type { FieldTypes } from "../src/sink/values/convert.ts";
+import { dependsOnOtherRows } from "../src/sink/rows/groups.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
 const verifySchema = async () => {};

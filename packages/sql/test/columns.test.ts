@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { ColumnMap } from "../src/sink/column-map.ts";
-import { Members } from "../src/sink/members.ts";
+import { ColumnMap } from "../src/sink/rows/column-map.ts";
+import { Members } from "../src/sink/rows/members.ts";
 
 const columns = ["id", "Value", "ab", "aB", "made"].map((name) => ({ name, type: "text", generated: name === "made" }));
 

@@ -1,7 +1,7 @@
 import type { CheckContext } from "@mqb/core/plugin";
 import { describe, expect, it } from "vitest";
 import { check } from "../src/check/check.ts";
-import type { SqlxConfig } from "../src/config.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
 
 function codes(
   scheme: string,

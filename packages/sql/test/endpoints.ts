@@ -3,8 +3,8 @@ import { createBridge, createRegistry } from "@mqb/core";
 import { batchOf, type ColumnType, codeOf, isEndOfInput, Message, type Plugin, systemClock } from "@mqb/core/plugin";
 import { compileFields } from "@mqb/json";
 import { fakeContext } from "@mqb/testkit";
-import type { SqlxConfig } from "../src/config.ts";
-import { openInput } from "../src/open-input.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
+import { openInput } from "../src/source/open-input.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,8 @@
 import { fakeContext } from "@mqb/testkit";
-import type { SqlxConfig } from "../src/config.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
 import type { SqlDatabase } from "../src/contract.ts";
-import { openInput } from "../src/open-input.ts";
-import { quoteIdentifier } from "../src/table-name.ts";
+import { openInput } from "../src/source/open-input.ts";
+import { quoteIdentifier } from "../src/options/table-name.ts";
 
 /** Opens a source on a database that has only the given methods. */
 export async function openFake(methods: Partial<SqlDatabase>, config: Partial<SqlxConfig>, draining: boolean) {

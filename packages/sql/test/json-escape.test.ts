@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { countEscapes, writeEscaped } from "../src/json-escape.ts";
+import { countEscapes, writeEscaped } from "../src/source/json-escape.ts";
 
 const ASCII = String.fromCharCode(...Array.from({ length: 128 }, (_, code) => code));
 

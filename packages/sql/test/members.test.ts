@@ -1,6 +1,6 @@
 import { slabBatch } from "@mqb/sdk/unstable";
 import { expect, it, vi } from "vitest";
-import { Members } from "../src/sink/members.ts";
+import { Members } from "../src/sink/rows/members.ts";
 
 const PAYLOADS = [
   '{"a":1,"b":"x"}',

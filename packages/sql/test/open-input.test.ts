@@ -2,8 +2,8 @@ import { Message } from "@mqb/core/plugin";
 import type {} from "@mqb/core/unstable";
 import { FakeClock, FakeStateStore, fakeContext, slabOf } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
-import type { SqlxConfig } from "../src/config.ts";
-import { openInput } from "../src/open-input.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
+import { openInput } from "../src/source/open-input.ts";
 
 it("closes the checkpoint store if the input fails to open", async () => {
   const closed: string[] = [];

@@ -3,7 +3,7 @@ import { recordingLogger } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import type { PreparedInsert } from "../src/contract.ts";
 import { rowWriter } from "../src/sink/attempt.ts";
-import { ColumnRows } from "../src/sink/column-rows.ts";
+import { ColumnRows } from "../src/sink/rows/column-rows.ts";
 import { SqlPublisher } from "../src/sink/publisher.ts";
 import { SchemaCache } from "../src/sink/schema-cache.ts";
 import { Warnings } from "../src/sink/warnings.ts";

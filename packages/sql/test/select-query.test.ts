@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { SqlxConfig } from "../src/config.ts";
+import type { SqlxConfig } from "../src/options/config.ts";
 import type { SqlDriver } from "../src/contract.ts";
 import { checkSelect } from "../src/statement/select.ts";
 

@@ -1,8 +1,8 @@
 /** Values whose text depends on a locale or a server version that the test servers do not have. */
 import { expect, it } from "vitest";
 import type { Coercion, ColumnInfo } from "../src/contract.ts";
-import { kindAt } from "../src/sink/members.ts";
-import { adaptValue, type ValueContext } from "../src/sink/values.ts";
+import { kindAt } from "../src/sink/rows/members.ts";
+import { adaptValue, type ValueContext } from "../src/sink/values/values.ts";
 
 const EUROS: Coercion = { type: "decimal", scale: 2, moneyPoint: "," };
 const PESOS: Coercion = { type: "decimal", scale: 0, moneyPoint: "," };

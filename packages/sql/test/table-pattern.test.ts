@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { TablePatterns } from "../src/table-pattern.ts";
+import { TablePatterns } from "../src/options/table-pattern.ts";
 
 it("selects tables by pattern, except excluded ones and mqb's own", () => {
   const patterns = new TablePatterns("*,crm.a*,!tmp_*", "public");

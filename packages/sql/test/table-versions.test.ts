@@ -2,7 +2,7 @@ import { FakeClock } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
 import { SchemaCache } from "../src/sink/schema-cache.ts";
 import { TableVersions } from "../src/sink/table-versions.ts";
-import type { TableName } from "../src/table-name.ts";
+import type { TableName } from "../src/options/table-name.ts";
 
 const { signal } = new AbortController();
 

@@ -1,5 +1,5 @@
 import type { CheckedRoute, RoutePlan } from "../config/check-route.ts";
-import type { Problem } from "../config/problem.ts";
+import type { Problem } from "../contract/problem.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
 import { checkEitherForm } from "../config/short-form.ts";
 import { endpointWarnings } from "../config/warnings.ts";
@@ -25,12 +25,19 @@ import { type Route, RouteRun, type RouteRunOptions, type StopOptions } from "..
 import type { RouteResult, RouteStatus } from "../route/status/status.ts";
 import { checkRunOptions } from "./check-run-options.ts";
 import { adaptLogger } from "./adapt-logger.ts";
-import { type Closable, disposeSessions } from "./close.ts";
-import { openStore, standaloneScope } from "./context.ts";
+import { type Closable, disposeSessions } from "../route/open/close.ts";
+import { openStore, standaloneScope } from "../route/open/context.ts";
 import { getOrCreate } from "../util/get-or-create.ts";
-import { describeWithoutSource, openBacklog, openConsumer, openPublisher, openSteps, resolveToOpen } from "./open.ts";
-import type { BridgeScope, OpenScope } from "./scope.ts";
-import { SharedResources } from "./shared.ts";
+import {
+  describeWithoutSource,
+  openBacklog,
+  openConsumer,
+  openPublisher,
+  openSteps,
+  resolveToOpen,
+} from "../route/open/open.ts";
+import type { BridgeScope, OpenScope } from "../route/open/scope.ts";
+import { SharedResources } from "../route/open/shared.ts";
 
 export interface BridgeOptions {
   readonly registry: Registry;

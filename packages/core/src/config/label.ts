@@ -2,7 +2,7 @@ import type { Side } from "../contract/context.ts";
 import type { EndpointDefinition } from "../contract/definition.ts";
 import { displayUrl, maskTokens } from "../contract/secrets.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
-import { isMap } from "./value-type.ts";
+import { isMap } from "../contract/value-type.ts";
 
 /** How logs, errors and `mqb explain` name an endpoint. Metric labels and configuration keys use its type instead. */
 export interface EndpointNames {

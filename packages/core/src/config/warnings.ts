@@ -1,9 +1,9 @@
 import type { Diagnostic } from "../contract/diagnostic.ts";
 import { type ConfigSchema, jsonSchemaOf } from "../contract/schema.ts";
 import { findTokens, isSecretName } from "../contract/secrets.ts";
-import type { Path } from "./path.ts";
+import type { Path } from "../contract/path.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
-import { isMap } from "./value-type.ts";
+import { isMap } from "../contract/value-type.ts";
 
 type Component = Pick<ResolvedMiddleware, "name" | "config" | "path"> & {
   readonly definition: Pick<ResolvedMiddleware["definition"], "schema">;

@@ -1,4 +1,4 @@
-import type { Path } from "../config/path.ts";
+import type { Path } from "./path.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "./clock.ts";

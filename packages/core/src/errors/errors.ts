@@ -1,5 +1,5 @@
-import { formatPath } from "../config/path.ts";
-import type { Problem } from "../config/problem.ts";
+import { formatPath } from "../contract/path.ts";
+import type { Problem } from "../contract/problem.ts";
 import type { ErrorKind } from "./mqb-error.ts";
 import { defineErrors, type ErrorRow } from "./table.ts";
 

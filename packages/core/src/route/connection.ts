@@ -1,10 +1,10 @@
 import { setMaxListeners } from "node:events";
-import { closeEndpoint, type LetterWrites } from "../bridge/close.ts";
-import { receivesAfter } from "../bridge/context.ts";
-import { openConsumer, openPublisher, reserveInput } from "../bridge/open.ts";
-import { GuardedKeys } from "../bridge/provenance.ts";
-import { type Reentry, shareForReplay } from "../bridge/reentry.ts";
-import type { BridgeScope, OpenScope } from "../bridge/scope.ts";
+import { closeEndpoint, type LetterWrites } from "./open/close.ts";
+import { receivesAfter } from "./open/context.ts";
+import { openConsumer, openPublisher, reserveInput } from "./open/open.ts";
+import { GuardedKeys } from "./open/provenance.ts";
+import { type Reentry, shareForReplay } from "./open/reentry.ts";
+import type { BridgeScope, OpenScope } from "./open/scope.ts";
 import { afterOpen } from "../config/delivery-policy.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";

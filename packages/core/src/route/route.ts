@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { disposeSessions } from "../bridge/close.ts";
-import type { Reentry } from "../bridge/reentry.ts";
-import type { BridgeScope } from "../bridge/scope.ts";
+import { disposeSessions } from "./open/close.ts";
+import type { Reentry } from "./open/reentry.ts";
+import type { BridgeScope } from "./open/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
 import { orAborted, sleep } from "../contract/abort.ts";
 import type { Backoff } from "../contract/backoff.ts";

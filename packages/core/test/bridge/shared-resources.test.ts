@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { SharedResources } from "../../src/bridge/shared.ts";
+import { SharedResources } from "../../src/route/open/shared.ts";
 import { FakeClock } from "../fakes/clock.ts";
 import { deferred } from "../fakes/deferred.ts";
 import { settled } from "../fakes/until.ts";

@@ -8,7 +8,7 @@ import {
   orAborted,
   type PluginDefinition,
 } from "@mqb/core/plugin";
-import type { SdkEndpointHints } from "../capabilities.ts";
+import type { SdkEndpointHints } from "../options/capabilities.ts";
 import type { EndpointCommands } from "../commands/definition.ts";
 import type { ProbeContext, ProbeResult } from "../commands/probe.ts";
 import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";

@@ -1,5 +1,5 @@
 import type { OffsetRange, SourcePartition, SourcePosition, StoredOffsets } from "@mqb/core/plugin";
-import { StoredFormat } from "../stored-format.ts";
+import { StoredFormat } from "../state/stored-format.ts";
 import { OffsetSet } from "./offset-set.ts";
 
 const FORMAT = new StoredFormat(1);

@@ -1,7 +1,7 @@
 import type { OpenContext } from "@mqb/core/plugin";
 import { routeFolder, routePositionName } from "@mqb/core/unstable";
 import { errors } from "../errors.ts";
-import { rethrowFormatError } from "../stored-format.ts";
+import { rethrowFormatError } from "../state/stored-format.ts";
 
 /** A session or queue at a broker that collects messages for a route. */
 interface Subscription {

@@ -1,6 +1,6 @@
 /** Decides whether a cursor needs values that increase, and recognizes values that do not. */
 import type { OpenContext } from "@mqb/core/plugin";
-import { type RouteKey, routeKey } from "../route-key.ts";
+import { type RouteKey, routeKey } from "../state/route-key.ts";
 
 /** The second form is version 4 without dashes, as Django stores it. */
 const UUID = /^(?:[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{12}4[\da-f]{3}[89ab][\da-f]{15})$/i;

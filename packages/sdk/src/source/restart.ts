@@ -1,6 +1,6 @@
 /** A stored position stands for rows that the target has. Once they are gone, resuming would leave a gap. */
 import { type OpenContext, sessionKey } from "@mqb/core/plugin";
-import { routeKey } from "../route-key.ts";
+import { routeKey } from "../state/route-key.ts";
 import type { CopyRequest, RawConfig } from "../commands/copy.ts";
 import type { Checkpoint } from "../commands/checkpoint.ts";
 

@@ -12,7 +12,7 @@ import {
 } from "@mqb/core/plugin";
 import { markStep } from "@mqb/core/unstable";
 import { isPromise } from "../async.ts";
-import { CHANGE_METADATA, locateChange } from "../change-event.ts";
+import { CHANGE_METADATA, locateChange } from "../tables/changes/change-event.ts";
 import { withPositions } from "./positions.ts";
 import type { MessageResult, Rejection, Stage, StageCall, StageResult } from "./types.ts";
 

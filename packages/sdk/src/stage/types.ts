@@ -8,7 +8,7 @@ import type {
   Outcome,
   TableDescription,
 } from "@mqb/core/plugin";
-import type { FieldWatch } from "../field-watch.ts";
+import type { FieldWatch } from "./field-watch.ts";
 
 /** The logic of a middleware: a function of one batch. Only `process` is required. See `batchStage`. */
 export interface Stage {

@@ -1,8 +1,8 @@
 import { checkTls } from "@mqb/net";
 import type { CheckContext, Diagnostic } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDriver } from "../contract.ts";
-import { driverFor } from "../database.ts";
+import { driverFor } from "../connection/database.ts";
 import { invalidConfig, notImplemented } from "../errors.ts";
 import { checkInput } from "./input.ts";
 import { inputModeOf, outputModeOf } from "./mode.ts";

@@ -1,12 +1,12 @@
 import type { Diagnostic } from "@mqb/sdk";
-import { captureOf, settingsOf } from "../change-capture.ts";
+import { captureOf, settingsOf } from "../source/change-capture.ts";
 import { checkpointLocation } from "../checkpoint/checkpoint.ts";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDriver } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { checkedQuery, checkSelect, codeOf } from "../statement/select.ts";
-import { parseTableName } from "../table-name.ts";
-import { TablePatterns } from "../table-pattern.ts";
+import { parseTableName } from "../options/table-name.ts";
+import { TablePatterns } from "../options/table-pattern.ts";
 import type { InputMode } from "./mode.ts";
 import type { Report } from "./report.ts";
 

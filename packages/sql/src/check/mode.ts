@@ -1,5 +1,5 @@
 import type { CheckContext } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import { changeModeOf, followsSourceTables, isLoad, isTemplated, writesColumns } from "../sink/mode.ts";
 import { isOutbox, isQueue } from "../statement/select.ts";
 

@@ -1,15 +1,15 @@
 import type { CheckContext } from "@mqb/sdk";
 import { isOneTimeCopy } from "@mqb/sdk/tables";
 import { parseTemplate } from "@mqb/sdk/unstable";
-import { keyNames, type SqlxConfig } from "../config.ts";
+import { keyNames, type SqlxConfig } from "../options/config.ts";
 import type { Dialect, SqlDriver } from "../contract.ts";
 import { errors, notImplemented } from "../errors.ts";
 import { loadedTable } from "../sink/load/load-publisher.ts";
-import { CONVERSION_OPTIONS } from "../sink/unstorable.ts";
+import { CONVERSION_OPTIONS } from "../sink/values/unstorable.ts";
 import { insertedColumns, plainColumns, tailOf } from "../statement/insert.ts";
 import { checkLookup } from "../statement/lookup.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
-import { parseTableName } from "../table-name.ts";
+import { parseTableName } from "../options/table-name.ts";
 import type { OutputMode } from "./mode.ts";
 import type { Report } from "./report.ts";
 

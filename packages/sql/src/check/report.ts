@@ -1,5 +1,5 @@
 import { type Diagnostic, diagnosticOf, isMqbError, type MqbError } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import { invalidConfig } from "../errors.ts";
 
 export type Option = keyof SqlxConfig;

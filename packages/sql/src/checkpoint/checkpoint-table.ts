@@ -1,6 +1,6 @@
 import type { CheckpointStorage } from "@mqb/sdk/unstable";
 import type { SqlDatabase } from "../contract.ts";
-import { quoteIdentifier } from "../table-name.ts";
+import { quoteIdentifier } from "../options/table-name.ts";
 
 /** Positions in mq-bridge's table layout (`cursor_id`, `last_value`). The first write creates the table. */
 export class CheckpointTable implements CheckpointStorage {

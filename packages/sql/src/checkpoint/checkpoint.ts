@@ -9,11 +9,11 @@ import {
 import { isCopyPosition, isRoutePosition } from "@mqb/sdk/commands";
 import { parseTypedPosition } from "@mqb/sdk/tables";
 import { creationLog, cursorTable } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { dialectFor } from "../database.ts";
+import { dialectFor } from "../connection/database.ts";
 import { databaseIdentity, databaseLocation, plainTable } from "../identity.ts";
-import { parsePlainTableName, parseTableName } from "../table-name.ts";
+import { parsePlainTableName, parseTableName } from "../options/table-name.ts";
 import { CheckpointTable } from "./checkpoint-table.ts";
 
 /** Whether a `checkpoint_store` names a state store instead of a table. */

@@ -3,9 +3,9 @@ import { FieldKind } from "@mqb/json";
 import type { ColumnType } from "@mqb/sdk/tables";
 import type { Coercion, ColumnInfo, Encoder, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { storageOf } from "../sink/cast.ts";
-import { readText } from "../sink/values.ts";
-import { qualifiedName, type TableName } from "../table-name.ts";
+import { storageOf } from "../sink/values/cast.ts";
+import { readText } from "../sink/values/values.ts";
+import { qualifiedName, type TableName } from "../options/table-name.ts";
 import type { DriverColumn, DriverTable } from "./definition.ts";
 import type { Session } from "./session.ts";
 

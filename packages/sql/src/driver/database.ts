@@ -1,10 +1,10 @@
 import { describeError } from "@mqb/sdk";
 import type { Dialect, SchemaDialect, SqlConnection, SqlDatabase } from "../contract.ts";
-import { requiringTable } from "../database.ts";
+import { requiringTable } from "../connection/database.ts";
 import { errors, notImplemented } from "../errors.ts";
 import { OWNER_MARK } from "../sink/schema/ddl.ts";
 import { followColumns } from "../source/follow-columns.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 import { describe as describeTable } from "./columns.ts";
 import { prepareInsert } from "./insert.ts";
 import { startLoad } from "./load.ts";

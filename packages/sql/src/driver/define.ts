@@ -10,7 +10,7 @@ import { sqlx } from "../endpoint.ts";
 import { invalidConfig } from "../errors.ts";
 import { filePathOf } from "../identity.ts";
 import { SQL_CONTROL_KEYS } from "../metadata.ts";
-import { sqlScheme } from "../uri.ts";
+import { sqlScheme } from "../options/uri.ts";
 import { databaseOn } from "./database.ts";
 import type { DriverDefinition } from "./definition.ts";
 import { Session } from "./session.ts";

@@ -1,6 +1,6 @@
 import type { LoadPlan } from "../sink/load/contract.ts";
 import type { LoadJob } from "../sink/load/load-job.ts";
-import { catalogName, qualifiedName } from "../table-name.ts";
+import { catalogName, qualifiedName } from "../options/table-name.ts";
 import { describe, type Table } from "./columns.ts";
 import type { Session } from "./session.ts";
 

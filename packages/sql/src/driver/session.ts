@@ -1,6 +1,6 @@
 import { classifyError, errors, kindOf, Mutex } from "@mqb/sdk";
-import { afterGrace, endPool } from "../pool.ts";
-import { quoteIdentifier } from "../table-name.ts";
+import { afterGrace, endPool } from "../connection/pool.ts";
+import { quoteIdentifier } from "../options/table-name.ts";
 import type { DriverConnection, DriverDefinition, DriverSettings, TextRow } from "./definition.ts";
 
 const DEFAULT_MAX_PARAMETERS = 2000;

@@ -1,6 +1,6 @@
 import { bisect } from "@mqb/core/plugin";
 import { DEDUPLICATED, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
-import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows.ts";
+import { type BulkGroup, positionsOf, type RowBuilder, type RowGroup, type Rows } from "./rows/rows.ts";
 
 /**
  * A rejected bulk write is repeated in parts of this many rows, and only a rejected part is halved. Halving the whole

@@ -1,9 +1,9 @@
 import { codeOf, errors as commonErrors, type OpenContext } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { isQueueTable } from "../statement/select.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 
 /** Implements `declareEmptiness`. A queue table is empty once it is consumed, so it does not count. */
 export async function lacksRows(

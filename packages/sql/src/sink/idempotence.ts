@@ -8,12 +8,12 @@ import {
 } from "@mqb/sdk";
 import type { ReplayEffect } from "@mqb/sdk/commands";
 import { tokenPart } from "@mqb/sdk/unstable";
-import { keyNames, type SqlxConfig } from "../config.ts";
+import { keyNames, type SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";
-import { parseTableName } from "../table-name.ts";
+import { parseTableName } from "../options/table-name.ts";
 import { changeModeOf, writesColumns } from "./mode.ts";
 
 /** Matches statements that may change existing rows. A false positive costs concurrency, and a replay needs `--force`. */

@@ -1,7 +1,7 @@
 import { describeError, errors, kindOf, Message, type Metadata, replied } from "@mqb/sdk";
 import type { PreparedLookup } from "../contract.ts";
 import type { BatchWriter } from "./attempt.ts";
-import type { TokenValues } from "./token-values.ts";
+import type { TokenValues } from "./rows/token-values.ts";
 import type { Warnings } from "./warnings.ts";
 
 const FOUND: Metadata = new Map([["sqlx.found", "true"]]);

@@ -1,7 +1,7 @@
 import { hasTokens, type OutputCapabilities } from "@mqb/sdk";
 import { type ChangeMode, changeMode } from "@mqb/sdk/tables";
 import { logsChangesByDefault } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 
 /** The options that say where a message is written. They need not be validated. */
 type Destination = Partial<Record<"table" | "columns" | "insert_query" | "lookup_query", unknown>>;

@@ -1,12 +1,12 @@
 /** The sink's end of the COPY pipe. See `copy-pipe.ts`. */
 import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import { isOneTimeCopy } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { ColumnInfo, CopyColumn, Dialect, SqlDatabase, TableInfo } from "../contract.ts";
 import { copyColumnOf, copyLinesOf } from "../copy-pipe.ts";
 import type { Attempt } from "./attempt.ts";
 import { changeModeOf, isTemplated, writesColumns } from "./mode.ts";
-import { conversionsOf } from "./unstorable.ts";
+import { conversionsOf } from "./values/unstorable.ts";
 
 /** Whether the options let the sink insert the values of a row unchanged. */
 export function allowsCopyPipe(config: SqlxConfig, dialect: Dialect): boolean {

@@ -1,9 +1,9 @@
 import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import { earlierRowsWarning, findsEarlierRows } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 import { lacksRows } from "./emptiness.ts";
 
 const NAMED_TABLES = 5;

@@ -10,7 +10,7 @@ import {
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { copyLinesOf } from "../copy-pipe.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 import type { SqlPublisher } from "./publisher.ts";
 
 /** Bounds the prepared statements and journals that are kept. */

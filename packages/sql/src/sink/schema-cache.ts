@@ -1,6 +1,6 @@
 import type { Clock } from "@mqb/sdk";
 import { errors } from "../errors.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 import { MAX_SCHEMA_AGE_MS, type TableVersions } from "./table-versions.ts";
 
 /** A value derived from the database schema. */

@@ -1,5 +1,5 @@
 import { type Publisher, wrapPublisher } from "@mqb/sdk";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 
 /**
  * Calls `Dialect.reconcileSequences` for the tables of a sink, after its last write.

@@ -8,9 +8,9 @@ import {
   sessionKey,
   wrapPublisher,
 } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 import type { ManagedTable } from "./managed-table.ts";
 import type { PositionStore } from "./position/position-store.ts";
 import { RoutingPublisher } from "./routing-publisher.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "@mqb/sdk";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 
 /** Some migrations cause no error, such as a widened type or a dropped MySQL key, so a sink also looks for them. */
 export const MAX_SCHEMA_AGE_MS = 1000;

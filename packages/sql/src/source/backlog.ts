@@ -1,12 +1,12 @@
 import { countUpTo } from "./selection.ts";
 import type { BacklogContext, OpenContext, Shared, SourceBacklog } from "@mqb/sdk";
 import { type BacklogProbe, backlogProbe, MAX_COUNTED } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { driverFor, openDatabase } from "../database.ts";
-import { mayScanCursor } from "../open-input.ts";
+import { driverFor, openDatabase } from "../connection/database.ts";
+import { mayScanCursor } from "./open-input.ts";
 import { isQueue } from "../statement/select.ts";
-import { parseTableName } from "../table-name.ts";
+import { parseTableName } from "../options/table-name.ts";
 import { cursorBacklog, tableCursorSource } from "./cursor.ts";
 
 /** The size of the pool that the probes of one database share. A locked table occupies a connection until the deadline. */

@@ -1,6 +1,6 @@
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors, notImplemented } from "../errors.ts";
-import type { TableName } from "../table-name.ts";
+import type { TableName } from "../options/table-name.ts";
 
 const UNSAFE_ACTIONS = new Set(["CASCADE", "SET NULL", "SET DEFAULT", "hidden"]);
 

@@ -11,13 +11,13 @@ import {
 import { type OpenPass, parseTypedPosition, TiedCursor } from "@mqb/sdk/tables";
 import { checkpointErrors, MAX_COUNTED, splitPosition } from "@mqb/sdk/unstable";
 import { cursorCheckpoint } from "../checkpoint/checkpoint.ts";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
-import { driverFor, toDescription } from "../database.ts";
+import { driverFor, toDescription } from "../connection/database.ts";
 import { errors } from "../errors.ts";
 import { Warnings } from "../sink/warnings.ts";
-import { parseTableName, type TableName } from "../table-name.ts";
-import { valueOptionsOf } from "../value-format.ts";
+import { parseTableName, type TableName } from "../options/table-name.ts";
+import { valueOptionsOf } from "../options/value-format.ts";
 import { CursorOffsets, hasReliableOffsets } from "./cursor-offsets.ts";
 import { Horizon } from "./horizon.ts";
 import { isUnique, splitCursor } from "./keyset.ts";

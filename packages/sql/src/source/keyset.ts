@@ -1,5 +1,5 @@
 import { tryParseJson } from "@mqb/core/plugin";
-import { keyNames } from "../config.ts";
+import { keyNames } from "../options/config.ts";
 import type { ColumnInfo, PageSource, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
 

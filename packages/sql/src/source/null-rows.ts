@@ -1,9 +1,9 @@
 import type { ConnectorContext, CursorReader } from "@mqb/sdk";
 import { withNullRows } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
-import { driverFor, settingsOf } from "../database.ts";
-import { valueOptionsOf } from "../value-format.ts";
+import { driverFor, settingsOf } from "../connection/database.ts";
+import { valueOptionsOf } from "../options/value-format.ts";
 import { findColumn } from "./keyset.ts";
 import { scanReader } from "./scan.ts";
 import { andWhere } from "./selection.ts";

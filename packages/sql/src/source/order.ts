@@ -1,4 +1,4 @@
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { ScanOrder, ScanSource, TableInfo } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { cursorColumns, findColumn } from "./keyset.ts";

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { type ConnectorContext, errors as commonErrors, type Message, Mutex, type Poller } from "@mqb/sdk";
 import { outboxCheckpoint } from "../checkpoint/checkpoint.ts";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { OutboxRow, SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
 import { chunks } from "../state/batches.ts";

@@ -1,8 +1,8 @@
 import type { ConnectorContext, Metadata } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { PreparedPages, SqlDatabase } from "../contract.ts";
-import type { TableName } from "../table-name.ts";
-import { valueOptionsOf } from "../value-format.ts";
+import type { TableName } from "../options/table-name.ts";
+import { valueOptionsOf } from "../options/value-format.ts";
 import { type ColumnMetadata, columnMetadata } from "./column-metadata.ts";
 import { CursorValues } from "./page-reader.ts";
 

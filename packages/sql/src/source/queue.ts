@@ -7,11 +7,11 @@ import {
   pollSource,
   sessionKey,
 } from "@mqb/sdk";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
-import { driverFor } from "../database.ts";
+import { driverFor } from "../connection/database.ts";
 import { checkQueueFormat } from "../queue-format.ts";
-import { parseTableName, type TableName } from "../table-name.ts";
+import { parseTableName, type TableName } from "../options/table-name.ts";
 import { type OutboxEntry, openOutbox } from "./outbox.ts";
 import { otherColumnsOf } from "./queue-columns.ts";
 

@@ -1,7 +1,7 @@
 /** Implements `cursor_safety`: how a cursor avoids passing a row that appears later. */
 import type { ConnectorContext } from "@mqb/sdk";
 import { awaitsNewRows, isRandomUuid } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { Fence, Fences, PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
 import { invalidConfig } from "../errors.ts";
 import { lagFences } from "./horizon.ts";

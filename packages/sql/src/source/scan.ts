@@ -3,7 +3,7 @@ import type { Logger, Metadata } from "@mqb/sdk";
 import { JSON_NULLS, type ScanPage, type ScanReader } from "@mqb/sdk/tables";
 import type { CopyPage, PipedScan, PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
 import { CopyBatch, linesOf } from "../copy-pipe.ts";
-import { toDescription } from "../database.ts";
+import { toDescription } from "../connection/database.ts";
 import { Warnings } from "../sink/warnings.ts";
 import { reportAmbiguous } from "./page-reader.ts";
 

@@ -1,10 +1,10 @@
 /** The options `where` and `select_columns`. */
 import { codeOf } from "@mqb/sdk";
 import { isError } from "@mqb/sdk/unstable";
-import { keyNames, type SqlxConfig } from "../config.ts";
+import { keyNames, type SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase, TableInfo } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { valueOptionsOf } from "../value-format.ts";
+import { valueOptionsOf } from "../options/value-format.ts";
 import { findColumn } from "./keyset.ts";
 
 /** Returns `where` as a further condition of a WHERE clause. It may end with a comment. */

@@ -1,13 +1,13 @@
 /** The option `tables`, for a database without a `Dialect.snapshotEndpoint`. */
 import type { Logger } from "@mqb/sdk";
 import { CHANGE_METADATA, type ScanReader } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDatabase } from "../contract.ts";
-import { toDescription } from "../database.ts";
+import { toDescription } from "../connection/database.ts";
 import { errors, invalidConfig, notImplemented } from "../errors.ts";
-import { quoteIdentifier } from "../table-name.ts";
-import { TablePatterns } from "../table-pattern.ts";
-import { valueOptionsOf } from "../value-format.ts";
+import { quoteIdentifier } from "../options/table-name.ts";
+import { TablePatterns } from "../options/table-pattern.ts";
+import { valueOptionsOf } from "../options/value-format.ts";
 import { scanReader } from "./scan.ts";
 
 /** Reads the selected tables one after another, as insert events that name their table. Takes ownership of `database`. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
 import type { SqlDatabase } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { quoteIdentifier } from "../table-name.ts";
+import { quoteIdentifier } from "../options/table-name.ts";
 import { chunks, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, TableStore } from "./table-store.ts";
 

@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
 import type { SqlDatabase, SqlValue } from "../contract.ts";
 import { errors } from "../errors.ts";
-import { quoteIdentifier } from "../table-name.ts";
+import { quoteIdentifier } from "../options/table-name.ts";
 import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";
 

@@ -1,5 +1,5 @@
 import type { InsertPlan, StatementPieces } from "../contract.ts";
-import { parseTableName } from "../table-name.ts";
+import { parseTableName } from "../options/table-name.ts";
 import type { Statement } from "./parse.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;

@@ -1,4 +1,4 @@
-import type { SqlxConfig } from "../config.ts";
+import type { SqlxConfig } from "../options/config.ts";
 import type { SqlDriver, TableInfo } from "../contract.ts";
 import { errors, invalidConfig, notImplemented } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";

@@ -1,7 +1,7 @@
-import { closeEndpoint, type LetterWrites } from "../../bridge/close.ts";
-import { standaloneScope, withoutLinks } from "../../bridge/context.ts";
-import { openPublisher } from "../../bridge/open.ts";
-import type { OpenScope } from "../../bridge/scope.ts";
+import { closeEndpoint, type LetterWrites } from "../open/close.ts";
+import { standaloneScope, withoutLinks } from "../open/context.ts";
+import { openPublisher } from "../open/open.ts";
+import type { OpenScope } from "../open/scope.ts";
 import { writesLetterRecords } from "../../config/check-dead-letter.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { letterFilePath } from "../../config/route-folder.ts";

@@ -1,9 +1,9 @@
 // A source that cannot redeliver has messages at a stop that no step has seen. This module saves them as dead letters.
 
-import { openSteps } from "../../bridge/open.ts";
-import type { OpenScope } from "../../bridge/scope.ts";
+import { openSteps } from "../open/open.ts";
+import type { OpenScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
-import { formatPath } from "../../config/path.ts";
+import { formatPath } from "../../contract/path.ts";
 import type { ResolvedMiddleware } from "../../config/resolve.ts";
 import { failed, type Outcome } from "../../contract/disposition.ts";
 import type { DeadLetters, FailedMessage } from "../../contract/failures.ts";

@@ -1,5 +1,5 @@
-import { assertReadOnly } from "../../bridge/read-only.ts";
-import type { BridgeScope } from "../../bridge/scope.ts";
+import { assertReadOnly } from "../open/read-only.ts";
+import type { BridgeScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { AbortScope } from "../../contract/abort.ts";
 import { bisect } from "../../contract/bisect.ts";

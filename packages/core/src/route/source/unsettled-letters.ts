@@ -1,4 +1,4 @@
-import type { OpenScope } from "../../bridge/scope.ts";
+import type { OpenScope } from "../open/scope.ts";
 import type { Disposition } from "../../contract/disposition.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";
 import type { DeadLetters, FailedMessage } from "../../contract/failures.ts";

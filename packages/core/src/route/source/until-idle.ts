@@ -1,4 +1,4 @@
-import type { OpenScope } from "../../bridge/scope.ts";
+import type { OpenScope } from "../open/scope.ts";
 import { onAbort, orAborted } from "../../contract/abort.ts";
 import { endOfInput } from "../../contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";

@@ -1,6 +1,6 @@
 import type { RoutePlan } from "../../config/check-route.ts";
 import { isOneToOne } from "../../config/delivery-policy.ts";
-import { formatPath } from "../../config/path.ts";
+import { formatPath } from "../../contract/path.ts";
 import type { ResolvedEndpoint } from "../../config/resolve.ts";
 import type { Clock } from "../../contract/clock.ts";
 import type { Slice, SlowStep } from "../../contract/slow-step.ts";

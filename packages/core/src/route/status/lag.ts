@@ -1,6 +1,6 @@
-import { closeEndpoint } from "../../bridge/close.ts";
-import { openBacklog } from "../../bridge/open.ts";
-import type { BridgeScope } from "../../bridge/scope.ts";
+import { closeEndpoint } from "../open/close.ts";
+import { openBacklog } from "../open/open.ts";
+import type { BridgeScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { AbortScope, orAborted } from "../../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../../contract/backlog.ts";

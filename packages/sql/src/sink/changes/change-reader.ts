@@ -4,9 +4,9 @@ import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { type ChangeEvent, changeToApply } from "@mqb/sdk/tables";
 import type { Bound, ColumnInfo, Encoder, KeyedTable, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import type { Mapping } from "../column-map.ts";
-import { RecordReader, type RecordSetup } from "../record-reader.ts";
-import { EncodedRow } from "../rows.ts";
+import type { Mapping } from "../rows/column-map.ts";
+import { RecordReader, type RecordSetup } from "../rows/record-reader.ts";
+import { EncodedRow } from "../rows/rows.ts";
 import type { ManagedTable } from "../managed-table.ts";
 
 /** Encoded values by column. */

@@ -3,7 +3,7 @@ import { codeOf, describeError, type Logger, StoredFormat } from "@mqb/sdk";
 import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { chunks } from "../../state/batches.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 import type { Change } from "./change-reader.ts";
 import { OrderedRun } from "./ordered-run.ts";
 

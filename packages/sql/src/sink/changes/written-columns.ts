@@ -2,7 +2,7 @@ import { codeOf, describeError, type Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 import type { ManagedTable } from "../managed-table.ts";
 import { TableRegistry } from "../schema/registry.ts";
 import type { Warnings } from "../warnings.ts";

@@ -1,7 +1,7 @@
 import type { MessageBatch, Outcome } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 
 export interface LoadOptions {
   /** `replace` removes the rows that the table had. `append`, which only the copies of a change source use, keeps them. */

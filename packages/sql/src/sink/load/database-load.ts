@@ -1,7 +1,7 @@
 import { describeError, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/sdk";
 import type { SqlConnection, SqlDatabase, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 import type { TableLoad } from "./contract.ts";
 import { findForeignKeyViolation, foreignKeysOf } from "./foreign-keys.ts";
 

@@ -1,7 +1,7 @@
 import type { SqlDatabase } from "../../contract.ts";
-import { textRows } from "../../database.ts";
+import { textRows } from "../../connection/database.ts";
 import { notImplemented } from "../../errors.ts";
-import { isAmong, type TableName } from "../../table-name.ts";
+import { isAmong, type TableName } from "../../options/table-name.ts";
 
 declare module "../../contract.ts" {
   interface Dialect {

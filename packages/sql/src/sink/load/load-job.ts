@@ -5,11 +5,11 @@ import { creationLog } from "@mqb/sdk/unstable";
 import type { SqlConnection, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { ROUTE_SOURCE } from "../../route-source.ts";
-import type { TableName } from "../../table-name.ts";
-import { UNNAMED_COLUMN } from "../column-map.ts";
+import type { TableName } from "../../options/table-name.ts";
+import { UNNAMED_COLUMN } from "../rows/column-map.ts";
 import type { TableSetup } from "../open-table.ts";
 import { TableDdl } from "../schema/ddl.ts";
-import { allowingNulls } from "../unstorable.ts";
+import { allowingNulls } from "../values/unstorable.ts";
 import type { ForeignKey, LoadOptions, LoadPlan, TableChanges } from "./contract.ts";
 
 declare module "../../contract.ts" {

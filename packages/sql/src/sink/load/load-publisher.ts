@@ -7,12 +7,12 @@ import {
   type OpenContext,
   type Publisher,
 } from "@mqb/sdk";
-import type { SqlxConfig } from "../../config.ts";
-import { driverFor, openDatabase } from "../../database.ts";
+import type { SqlxConfig } from "../../options/config.ts";
+import { driverFor, openDatabase } from "../../connection/database.ts";
 import { errors, invalidConfig } from "../../errors.ts";
 import { insertedColumns } from "../../statement/insert.ts";
 import { parseStatement } from "../../statement/parse.ts";
-import { parseTableName } from "../../table-name.ts";
+import { parseTableName } from "../../options/table-name.ts";
 import { reportingLockWaits } from "../lock-status.ts";
 import { openTable, type TableSetup } from "../open-table.ts";
 import type { TableLoad } from "./contract.ts";

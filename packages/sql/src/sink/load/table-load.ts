@@ -1,11 +1,11 @@
 import { describeError, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk";
-import type { SqlxConfig } from "../../config.ts";
+import type { SqlxConfig } from "../../options/config.ts";
 import { errors } from "../../errors.ts";
 import { writesColumns } from "../mode.ts";
 import { openTable, type TableSetup, type TableState } from "../open-table.ts";
 import type { SqlPublisher } from "../publisher.ts";
 import { TableDdl } from "../schema/ddl.ts";
-import { allowingNulls } from "../unstorable.ts";
+import { allowingNulls } from "../values/unstorable.ts";
 import type { LoadOptions, LoadPlan, TableLoad } from "./contract.ts";
 import { LoadJob } from "./load-job.ts";
 

@@ -14,10 +14,10 @@ import {
   wrapPublisher,
 } from "@mqb/sdk";
 import { Coverage, changeErrors, NO_POSITIONS } from "@mqb/sdk/unstable";
-import type { SqlxConfig } from "../../config.ts";
+import type { SqlxConfig } from "../../options/config.ts";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, invalidConfig } from "../../errors.ts";
-import { parseTableName, type TableName } from "../../table-name.ts";
+import { parseTableName, type TableName } from "../../options/table-name.ts";
 import { changeModeOf, isTemplated, logsChanges, storedPositionsOf } from "../mode.ts";
 import { type PositionOwner, PositionTable } from "./position-table.ts";
 import { type WriteSetup, writeUncovered } from "./positioned-write.ts";

@@ -3,8 +3,8 @@ import { codeOf, errors as commonErrors, describeError, kindOf, orAborted, syste
 import { Coverage, within } from "@mqb/sdk/unstable";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors, notImplemented } from "../../errors.ts";
-import type { TableName } from "../../table-name.ts";
-import { quoteString } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
+import { quoteString } from "../../options/table-name.ts";
 import { type Evict, POSITIONS_TABLE, type RowLocks } from "./row-locks.ts";
 
 /** How long a former holder has to finish its transaction, and the interval between attempts to terminate it. */

@@ -1,9 +1,9 @@
 import type { MessageBatch } from "@mqb/sdk";
 import { type ColumnDescription, readChangeEvent, type TableDescription } from "@mqb/sdk/tables";
 import { creationLog } from "@mqb/sdk/unstable";
-import { keyNames } from "../../config.ts";
+import { keyNames } from "../../options/config.ts";
 import { errors } from "../../errors.ts";
-import { allowingNulls } from "../unstorable.ts";
+import { allowingNulls } from "../values/unstorable.ts";
 import { isConnectWrapper } from "./connect-wrapper.ts";
 import type { TableDdl } from "./ddl.ts";
 import type { TableFields } from "./fields.ts";

@@ -2,9 +2,9 @@ import { kindOf } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { DDL_LOCK_TIMEOUT_SECS } from "../../locks.ts";
-import { qualifiedName, type TableName } from "../../table-name.ts";
-import { UNNAMED_COLUMN } from "../column-map.ts";
+import { DDL_LOCK_TIMEOUT_SECS } from "../../connection/locks.ts";
+import { qualifiedName, type TableName } from "../../options/table-name.ts";
+import { UNNAMED_COLUMN } from "../rows/column-map.ts";
 import { nameProblem } from "./names.ts";
 
 /** Part of the definition of a table that mqb may redefine, so that it disappears if the user replaces the table. */

@@ -14,9 +14,9 @@ import {
 import { isOpenEnded, listsAllFields } from "@mqb/sdk/unstable";
 import type { SchemaDialect } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { type ColumnMap, shortColumnName } from "../column-map.ts";
+import { type ColumnMap, shortColumnName } from "../rows/column-map.ts";
 import { isLoad, isTemplated } from "../mode.ts";
-import { MAX_NAME_LENGTH } from "../record-reader.ts";
+import { MAX_NAME_LENGTH } from "../rows/record-reader.ts";
 import { TableDdl } from "./ddl.ts";
 import { forEachValue, groupByFields, type RecordGroup } from "./infer.ts";
 import type { ColumnNames, FieldProblem } from "./names.ts";

@@ -2,9 +2,9 @@ import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { type ColumnType, INFERRED_TYPES, type StringRule } from "@mqb/sdk/tables";
 import type { ColumnInfo, Kind, TableInfo } from "../../contract.ts";
-import { ColumnMap } from "../column-map.ts";
-import { kindAt, Members, type Shape } from "../members.ts";
-import { payloadAt } from "../rows.ts";
+import { ColumnMap } from "../rows/column-map.ts";
+import { kindAt, Members, type Shape } from "../rows/members.ts";
+import { payloadAt } from "../rows/rows.ts";
 
 const { BOOLEAN, DATE, DOUBLE, INSTANT, INTEGER, JSON_VALUE, LOCAL_TIME, STRING, TIME } = INFERRED_TYPES;
 

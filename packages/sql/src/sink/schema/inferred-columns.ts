@@ -3,7 +3,7 @@ import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
 import { type ColumnType, fitsInferred, InferredType } from "@mqb/sdk/tables";
 import type { ColumnInfo, TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { ColumnMap } from "../column-map.ts";
+import { ColumnMap } from "../rows/column-map.ts";
 import type { TableDdl } from "./ddl.ts";
 import { inferredColumn, type TableFields } from "./fields.ts";
 import { forEachValue, keyType, type RecordGroup, refreshInferred } from "./infer.ts";

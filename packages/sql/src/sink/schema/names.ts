@@ -1,5 +1,5 @@
 import type { SchemaDialect } from "../../contract.ts";
-import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
+import { ColumnMap, UNNAMED_COLUMN } from "../rows/column-map.ts";
 
 /** Returns why the database would reject or shorten the name of a table or column. */
 export function nameProblem(name: string, dialect: SchemaDialect): string | undefined {

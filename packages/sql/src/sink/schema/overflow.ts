@@ -1,9 +1,9 @@
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import type { Dialect } from "../../contract.ts";
-import { Members } from "../members.ts";
-import { payloadAt } from "../rows.ts";
-import { digitsOf } from "../values.ts";
+import { Members } from "../rows/members.ts";
+import { payloadAt } from "../rows/rows.ts";
+import { digitsOf } from "../values/values.ts";
 
 /** Inspects the JSON text of a value that is not null. */
 type Overflows = (json: string) => boolean;

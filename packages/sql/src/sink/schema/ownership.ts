@@ -3,7 +3,7 @@ import type { ColumnDescription } from "@mqb/sdk/tables";
 import { isOpenEnded } from "@mqb/sdk/unstable";
 import type { TableInfo } from "../../contract.ts";
 import { errors } from "../../errors.ts";
-import { ColumnMap, UNNAMED_COLUMN } from "../column-map.ts";
+import { ColumnMap, UNNAMED_COLUMN } from "../rows/column-map.ts";
 import type { TableFields } from "./fields.ts";
 import { inferredTypeOf, isInstant } from "./infer.ts";
 import { TableRegistry } from "./registry.ts";

@@ -4,7 +4,7 @@ import type { ColumnType } from "@mqb/sdk/tables";
 import type { SqlConnection, SqlDatabase } from "../../contract.ts";
 import { errors } from "../../errors.ts";
 import { chunks, placeholders } from "../../state/batches.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 
 const FORMAT = new StoredFormat(1);
 

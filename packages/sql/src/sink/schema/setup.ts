@@ -1,8 +1,8 @@
 import type { OpenContext } from "@mqb/sdk";
 import type { ChangeMode, ColumnType, InferredType } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../../config.ts";
+import type { SqlxConfig } from "../../options/config.ts";
 import type { Dialect, SqlDatabase } from "../../contract.ts";
-import type { TableName } from "../../table-name.ts";
+import type { TableName } from "../../options/table-name.ts";
 import type { ManagedTable } from "../managed-table.ts";
 
 /** What a sink has learned about its table. It survives reconnects. */

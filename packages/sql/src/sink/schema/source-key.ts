@@ -1,7 +1,7 @@
 import { checkUniqueId, type TableDescription } from "@mqb/sdk/tables";
-import { keyNames } from "../../config.ts";
+import { keyNames } from "../../options/config.ts";
 import type { TableInfo } from "../../contract.ts";
-import { ColumnMap } from "../column-map.ts";
+import { ColumnMap } from "../rows/column-map.ts";
 import type { SchemaSetup } from "./setup.ts";
 
 /**
