@@ -3,16 +3,26 @@
  * @module
  */
 
-// Descriptions of tables, and the types of undescribed input.
-// Change events and document keys.
+// Descriptions of tables.
+export { type ColumnDescription, type ColumnType, type TableDescription, withComputedFields } from "@mqb/core/plugin";
+export { InputTables } from "./tables/sink/input-tables.ts";
+
+// The types of input that has no description.
+export { type CellTarget, CellTypes } from "./tables/inference/cell-types.ts";
+export { conventionHint, unixTimeHint } from "./tables/inference/convention-hint.ts";
 export {
-  CHANGE_PREFIX,
-  type ColumnDescription,
-  type ColumnType,
-  SOURCE_SNAPSHOT,
-  type TableDescription,
-  withComputedFields,
-} from "@mqb/core/plugin";
+  fitsInferred,
+  INFERRED_TYPES,
+  InferredType,
+  type StringRule,
+  toInferredValue,
+  valueFitsInferred,
+} from "./tables/inference/inferred-type.ts";
+export { inferFields, readPrefix, stringRuleOf } from "./tables/inference/prefix.ts";
+export type { StoredType } from "./tables/inference/stored-type.ts";
+
+// Change events and document keys.
+export { CHANGE_PREFIX, SOURCE_SNAPSHOT } from "@mqb/core/plugin";
 export {
   CHANGE_CONTROL_KEYS,
   CHANGE_METADATA,
@@ -28,37 +38,37 @@ export {
   TOMBSTONE_REMEDY,
   writeChangeEvent,
 } from "./tables/changes/change-event.ts";
-// Reading a table once, or by a cursor column.
-export { parseTypedPosition } from "./state/checkpoint.ts";
-export { scanErrors } from "./errors.ts";
-export { type CellTarget, CellTypes } from "./tables/inference/cell-types.ts";
-export { conventionHint, unixTimeHint } from "./tables/inference/convention-hint.ts";
-export {
-  fitsInferred,
-  INFERRED_TYPES,
-  InferredType,
-  type StringRule,
-  toInferredValue,
-  valueFitsInferred,
-} from "./tables/inference/inferred-type.ts";
-export { inferFields, readPrefix, stringRuleOf } from "./tables/inference/prefix.ts";
-export type { StoredType } from "./tables/inference/stored-type.ts";
-// Exact values of each column type.
-export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./tables/values/json-nulls.ts";
 export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./tables/changes/document-key.ts";
-export { InputTables } from "./tables/sink/input-tables.ts";
+export { checkUniqueId, type RowId } from "./tables/changes/unique-id.ts";
+
+// Reading a table once, or by a cursor column.
+export { scanErrors } from "./errors.ts";
+export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
+export { parseTypedPosition } from "./state/checkpoint.ts";
+export { declareUpserts, outputUpserts, withNullRows } from "./tables/source/null-rows.ts";
+export { OverlappingCursor } from "./tables/source/overlap.ts";
+export { openScan, type ScanPage, type ScanReader } from "./tables/source/scan.ts";
+export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./tables/source/ties.ts";
+
+// A copy into a table that already has rows.
 export {
   declareResumedCopy,
   earlierRowsWarning,
   findsEarlierRows,
   isOneTimeCopy,
 } from "./tables/sink/repeated-copy.ts";
-export { checkUniqueId, type RowId } from "./tables/changes/unique-id.ts";
-export { declareUpserts, outputUpserts, withNullRows } from "./tables/source/null-rows.ts";
-export { OverlappingCursor } from "./tables/source/overlap.ts";
-export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
-export { openScan, type ScanPage, type ScanReader } from "./tables/source/scan.ts";
-export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./tables/source/ties.ts";
+
+// Text as a time, a duration or bytes. These readers return `undefined` for text that they cannot read.
+export { readBase64 } from "./tables/values/base64.ts";
+export { compileDateReader, type DateReader, type DateReaderOptions } from "./tables/values/date-format/read.ts";
+export { compileDateWriter, type DateWriter } from "./tables/values/date-format/write.ts";
+export { DateTime, readDateTime } from "./tables/values/date-time.ts";
+export { DURATION_UNITS, readDuration } from "./tables/values/duration.ts";
+export { TimeZone } from "./tables/values/time-zone.ts";
+export { readAnyTime, readUnixTime, type UnixTimeUnit, unixTimeUnit } from "./tables/values/unix-time.ts";
+
+// Exact values of each column type. These readers throw an `InvalidValue`.
+export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./tables/values/json-nulls.ts";
 export {
   formatDate,
   formatIsoInstant,

@@ -151,3 +151,6 @@ export { rethrowFormatError } from "./state/stored-format.ts";
 export { payloadPart, tokenPart } from "./template/parts.ts";
 export { mapTokens, parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
 export { addReceivedHeader, REJECTION_PREFIX, rejectionText, WITHHELD_PREFIX } from "./metadata/trust.ts";
+
+// Calendar arithmetic on days since 1970.
+export { dateOf, dayOfYear, daysOf, isoWeekOf, weekdayOf } from "./tables/values/calendar.ts";

@@ -1,0 +1,111 @@
+// Splits a date format into literal text and the directives of strftime, as Rust's chrono has them.
+
+export interface Directive {
+  /** The part after `%` and the padding flag, such as `Y`, `:z` or `.3f`. */
+  readonly name: string;
+  /** Replaces the default padding of a number. */
+  readonly padding?: string | undefined;
+  /** As the format spells it. */
+  readonly text: string;
+}
+
+/** A string is literal text. */
+export type Token = string | Directive;
+
+export const MONTH_NAMES =
+  "January February March April May June July August September October November December".split(" ");
+export const DAY_NAMES = "Monday Tuesday Wednesday Thursday Friday Saturday Sunday".split(" ");
+
+const DIRECTIVE = /%([-_0]?)(\.?[369]?f|:z|[A-Za-z%+])|[^%]+|%/g;
+const PADDINGS = new Map([
+  ["-", ""],
+  ["_", " "],
+  ["0", "0"],
+]);
+const CHARACTERS = new Map([
+  ["n", "\n"],
+  ["t", "\t"],
+  ["%", "%"],
+]);
+const COMPOSITES = new Map([
+  ["F", "%Y-%m-%d"],
+  ["T", "%H:%M:%S"],
+  ["X", "%H:%M:%S"],
+  ["R", "%H:%M"],
+  ["D", "%m/%d/%y"],
+  ["x", "%m/%d/%y"],
+  ["h", "%b"],
+  ["r", "%I:%M:%S %p"],
+  ["v", "%e-%b-%Y"],
+  ["c", "%a %b %e %H:%M:%S %Y"],
+  ["+", "%Y-%m-%dT%H:%M:%S%.f%:z"],
+]);
+
+/** Quoted text, Excel's `AM/PM`, a run of one letter, or other characters. */
+const LETTER_TOKEN = /'([^']*)'|\[([^\]]*)\]|am\/pm|([a-z])\3*|[^a-z]/gi;
+/** The letters of spreadsheets, Java and Day.js, in lower case. Those for which the context matters are in `fromLetters`. */
+const LETTERS = new Map(
+  Object.entries({
+    yyyy: "%Y",
+    yy: "%y",
+    mmmm: "%B",
+    mmm: "%b",
+    mm: "%m",
+    m: "%-m",
+    dddd: "%A",
+    ddd: "%a",
+    eeee: "%A",
+    eee: "%a",
+    dd: "%d",
+    d: "%-d",
+    hh: "%H",
+    h: "%-H",
+    ss: "%S",
+    s: "%-S",
+    sss: "%3f",
+    ssssss: "%6f",
+    sssssssss: "%9f",
+    a: "%p",
+    tt: "%p",
+    "am/pm": "%p",
+    z: "%:z",
+    zz: "%z",
+    xxx: "%:z",
+  }),
+);
+
+/**
+ * A format with a `%` has the directives of strftime. Any other has letters, such as `DD.MM.YYYY`. An unknown directive or
+ * letter is returned as a directive, and the caller decides whether that is an error.
+ */
+export function tokenize(format: string): Token[] {
+  return format.includes("%") ? fromStrftime(format) : fromLetters(format);
+}
+
+function fromStrftime(format: string): Token[] {
+  return [...format.matchAll(DIRECTIVE)].flatMap(([text, flag = "", name]): Token[] => {
+    if (name === undefined) return [text];
+    const composite = COMPOSITES.get(name);
+    if (composite) return fromStrftime(composite);
+    return [CHARACTERS.get(name) ?? { name, padding: PADDINGS.get(flag), text }];
+  });
+}
+
+function fromLetters(format: string): Token[] {
+  const matches = [...format.matchAll(LETTER_TOKEN)];
+  const hasHalfOfDay = matches.some(([text]) => LETTERS.get(text.toLowerCase()) === "%p");
+  let previous = "";
+
+  return matches.flatMap(([text, quoted, bracketed], index): Token[] => {
+    if (!/^[a-z]/i.test(text) || text === "T") return [quoted ?? bracketed ?? text];
+
+    let directive = LETTERS.get(text.toLowerCase());
+    if (directive === undefined) return [{ name: "", text }];
+    // As in a spreadsheet, `mm` is the minute after an hour or before a second, and `hh` has 12 hours beside AM or PM.
+    const isBeforeSecond = matches[index + 1]?.[0] === ":" && /^s/i.test(matches[index + 2]?.[0] ?? "");
+    if (/^h/i.test(previous) || isBeforeSecond) directive = directive.replace(/m$/, "M");
+    if (hasHalfOfDay && text.startsWith("h")) directive = directive.replace("H", "I");
+    previous = text;
+    return fromStrftime(directive).map((token) => (typeof token === "string" ? token : { ...token, text }));
+  });
+}

@@ -1,0 +1,57 @@
+import { DAY_SECONDS, daysOf } from "./calendar.ts";
+import { DateTime, readDateTime } from "./date-time.ts";
+
+export type UnixTimeUnit = "s" | "ms" | "us" | "ns";
+
+const FRACTION_DIGITS: Readonly<Record<UnixTimeUnit, number>> = { s: 0, ms: 3, us: 6, ns: 9 };
+/** The limits keep a sender from causing long computations. */
+const NUMBER = /^([+-]?)(\d{1,24})(?:\.(\d{1,40}))?(?:e([+-]?\d\d?))?$/i;
+const FIRST_SECOND = daysOf(1, 1, 1) * DAY_SECONDS;
+const END_SECOND = daysOf(10_000, 1, 1) * DAY_SECONDS;
+/** A date or a timestamp of the years 1900 to 2099 without separators. As a Unix time, it would be in 1970 or after 2500. */
+const DIGITS_OF_DATE = /^((?:19|20)\d{6})(?:(\d{6})(Z|[+-][\d:]+)?)?$/;
+
+/** Returns the unit of a Unix time by its size: the one that puts it between 1973 and 5138, or seconds for a smaller number. */
+export function unixTimeUnit(count: number): UnixTimeUnit {
+  const size = Math.abs(count);
+  if (size < 1e11) return "s";
+  if (size < 1e14) return "ms";
+  return size < 1e17 ? "us" : "ns";
+}
+
+/**
+ * Reads a number of units since 1970, with all of its fractional digits.
+ *
+ * @param unit Default: the result of `unixTimeUnit`.
+ * @returns A time in UTC, or `undefined` if the text is not a number, or the time is not in the years 1 to 9999.
+ * @example readUnixTime("1767312000123")?.toString() // "2026-01-02T00:00:00.123Z"
+ */
+export function readUnixTime(text: string, unit: UnixTimeUnit = unixTimeUnit(Number(text))): DateTime | undefined {
+  const [, sign, whole, decimals = "", exponent = 0] = NUMBER.exec(text) ?? [];
+  if (whole === undefined) return undefined;
+
+  // Move the decimal point so that it follows the seconds.
+  const point = whole.length + Number(exponent) - FRACTION_DIGITS[unit];
+  const digits = "0".repeat(Math.max(0, -point)) + (whole + decimals).padEnd(point, "0");
+  let seconds = Number(digits.slice(0, Math.max(0, point)));
+  let fraction = digits.slice(Math.max(0, point));
+  if (Number(fraction) === 0) fraction = "";
+
+  if (sign === "-") {
+    // The fraction of a time before 1970 counts forward from the second before it.
+    seconds = fraction === "" ? 0 - seconds : -seconds - 1;
+    fraction &&= `${10n ** BigInt(fraction.length) - BigInt(fraction)}`.padStart(fraction.length, "0");
+  }
+  return seconds >= FIRST_SECOND && seconds < END_SECOND ? new DateTime(0, seconds, fraction, 0) : undefined;
+}
+
+/**
+ * Reads a time whose form is not declared: a date or a timestamp, its digits alone as in `20260201`, or a Unix time in any unit.
+ * @returns `undefined` for any other text.
+ */
+export function readAnyTime(text: string): DateTime | undefined {
+  const trimmed = text.trim();
+  const [, date, time = "000000", zone = ""] = DIGITS_OF_DATE.exec(trimmed) ?? [];
+  if (date !== undefined) return readDateTime(`${date}T${time}${zone}`);
+  return readDateTime(trimmed) ?? readUnixTime(trimmed);
+}
