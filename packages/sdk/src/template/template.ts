@@ -182,7 +182,7 @@ export class Template {
       case "uuid":
         return this.generated(freshId(), filter, segment);
       case "now":
-        return this.generated(new Date(clock.now()).toISOString().replace(/\.\d+Z$/, "Z"), filter, segment);
+        return this.generated(new Date(clock.now()).toISOString(), filter, segment);
       case "timestamp":
         return this.generated(clock.now(), filter, segment);
       case "counter":

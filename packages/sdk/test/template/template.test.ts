@@ -71,7 +71,7 @@ it.each(["${message:payload}", "${payload:a}"])("does not replace invalid UTF-8 
 
 it("generates values", () => {
   expect(render("${gen:uuid}")).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/);
-  expect(render("${gen:now} ${gen:timestamp}")).toBe(`2026-01-01T00:00:00Z ${Date.UTC(2026, 0, 1)}`);
+  expect(render("${gen:now} ${gen:timestamp}")).toBe(`2026-01-01T00:00:00.000Z ${Date.UTC(2026, 0, 1)}`);
   const counting = new Template("${gen:counter},${gen:counter}", options());
   expect([counting.render(), counting.render()]).toEqual(["0,1", "2,3"]);
   const seen = new Set(Array.from({ length: 300 }, () => render("${gen:random(-1,1)}")));
