@@ -906,6 +906,9 @@ importers:
       '@mqb/kernel':
         specifier: workspace:*
         version: link:../kernel
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       zod:
         specifier: 'catalog:'
         version: 4.7.4
@@ -3302,12 +3305,18 @@ importers:
 
   tests/types:
     dependencies:
+      '@mqb/aggregate':
+        specifier: workspace:*
+        version: link:../../plugins/aggregate
       '@mqb/clickhouse':
         specifier: workspace:*
         version: link:../../plugins/clickhouse
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
@@ -3335,6 +3344,9 @@ importers:
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/transform':
+        specifier: workspace:*
+        version: link:../../plugins/transform
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1

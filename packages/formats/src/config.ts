@@ -93,11 +93,11 @@ export const csvConfig = z
       description: 'The thousands separator, which a source removes from numbers. `.` implies `decimal: ","`.',
     }),
     date_format: sourceText(
-      "The format of the dates that a source converts to ISO 8601. With `DD.MM.YYYY`, `31.01.2026` becomes `2026-01-31`. A time of day may follow the date. Use `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`.",
+      "The format of the dates that a source converts to ISO 8601. With `DD.MM.YYYY`, `31.01.2026` becomes `2026-01-31`. A time of day may follow the date. It takes the formats of `parseDate`, such as `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`.",
       "DD.MM.YYYY",
     ),
     epoch: z
-      .record(z.string(), z.enum(["s", "ms", "us"]))
+      .record(z.string(), z.enum(["s", "ms", "us", "ns"]))
       .nullish()
       .meta({
         description:

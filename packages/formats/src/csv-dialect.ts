@@ -1,6 +1,6 @@
 import type { Diagnostic, Side } from "@mqb/core/plugin";
 import type { CsvDialect } from "@mqb/kernel";
-import { CELL_OPTIONS, type CellOptions, datePattern } from "./cell-options.ts";
+import { CELL_OPTIONS, type CellOptions, dateFormatProblem } from "./cell-options.ts";
 import { type CsvConfig, MAX_FIELD_BYTES } from "./config.ts";
 import { parseDelimiter } from "./delimiter.ts";
 
@@ -148,13 +148,10 @@ function* checkSource(csv: Partial<CsvConfig>): Generator<Diagnostic> {
     );
   if (csv.thousands != null && csv.thousands === csv.decimal)
     yield invalid("thousands", "csv.thousands and csv.decimal are the same character");
-  if (csv.date_format != null && !datePattern(csv.date_format)) {
+  const dateProblem = csv.date_format == null ? undefined : dateFormatProblem(csv.date_format);
+  if (dateProblem !== undefined) {
     const hint = "write it as DD.MM.YYYY or MM/DD/YYYY; a time such as 14:30:00 or 2:30 PM may follow each date";
-    yield invalid(
-      "date_format",
-      `csv.date_format ${JSON.stringify(csv.date_format)} is not a day, a month and a year`,
-      hint,
-    );
+    yield invalid("date_format", `csv.date_format ${JSON.stringify(csv.date_format)} is invalid: ${dateProblem}`, hint);
   }
   if (csv.on_mismatch === "fail")
     yield invalid("on_mismatch", "csv.on_mismatch: fail is for a sink only", "a source has csv.on_ragged: fail");

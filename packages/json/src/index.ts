@@ -12,6 +12,5 @@ export { type ParseOptions, parseJson, tryParse } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { numberText, plainNumber, readString } from "./read.ts";
 export { type FieldEdit, spliceFields } from "./splice.ts";
-export { type UnixTimeUnit, unixTimeToIso } from "./unix-time.ts";
 export { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
 export { canonicalJson, jsonEquals, writeJson } from "./write.ts";

@@ -65,7 +65,13 @@ export { compileDateWriter, type DateWriter } from "./tables/values/date-format/
 export { DateTime, readDateTime } from "./tables/values/date-time.ts";
 export { DURATION_UNITS, readDuration } from "./tables/values/duration.ts";
 export { TimeZone } from "./tables/values/time-zone.ts";
-export { readAnyTime, readUnixTime, type UnixTimeUnit, unixTimeUnit } from "./tables/values/unix-time.ts";
+export {
+  readAnyTime,
+  readExtendedJsonDate,
+  readUnixTime,
+  type UnixTimeUnit,
+  unixTimeUnit,
+} from "./tables/values/unix-time.ts";
 
 // Exact values of each column type. These readers throw an `InvalidValue`.
 export { isJsonNull, JSON_NULLS, JSON_NULLS_CONTROL_KEY } from "./tables/values/json-nulls.ts";

@@ -105,7 +105,7 @@ export const aggregateSchema = z
       .nullish()
       .meta({
         description:
-          "The field of the payload that holds the message's time, for `fields`: epoch seconds, epoch milliseconds (above 1e11) or an RFC 3339 string. Default: the clock.",
+          "The field of the payload that holds the message's time, for `fields`: a date or timestamp, or a Unix time in seconds, milliseconds, microseconds or nanoseconds. Default: the clock.",
         examples: ["measured_at"],
       }),
     on_error: z.enum(["drop", "fail", "skip"]).nullish().meta({

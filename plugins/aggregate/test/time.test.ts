@@ -1,17 +1,34 @@
+import { batchOf, Message } from "@mqb/sdk";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { readTime } from "../src/field-reader.ts";
+import { FieldReader, Paths } from "../src/field-reader.ts";
 import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results } from "./setup.ts";
 
 const T = 1_700_000_000;
+
+function readTime(value: string | object): number | undefined {
+  const paths = new Paths();
+  const slot = paths.slot(["t"]);
+  const reader = new FieldReader(paths);
+  reader.begin(batchOf([new Message(JSON.stringify({ t: value }))]));
+  reader.moveTo(0);
+  return reader.time(slot);
+}
 
 describe("times of messages", () => {
   it.each([
     ["1700000000", T],
     ["1700000000000", T],
-    ["100000000000", 100_000_000_000],
+    ["99999999999", 99_999_999_999],
     ["100000000001", 100_000_000.001],
     ["1700000000.25", T + 0.25],
+    ["1700000000000000", T],
+    ["1700000000250000000", T + 0.25],
+    ["2023-11-14 22:13:20+00", T],
+    ["2023-11-14T23:13:20+0100", T],
+    ["2023-11-14", Date.UTC(2023, 10, 14) / 1000],
+    [{ $date: { $numberLong: "1700000000000" } }, T],
+    [{ $date: "2023-11-14T22:13:20Z" }, T],
     ["-5", -5],
     [" 1700000000 ", T],
     ["2023-11-14T22:13:20Z", T],
@@ -26,18 +43,12 @@ describe("times of messages", () => {
     expect(readTime(text)).toBe(seconds);
   });
 
-  it.each([
-    "",
-    "x",
-    "2023-02-29T00:00:00Z",
-    "2023-13-01T00:00:00Z",
-    "2023-11-14T24:00:00Z",
-    "1e999",
-    "2023-11-14",
-    "2023-11-14T22:13:20+0100",
-  ])("%s is invalid", (text) => {
-    expect(readTime(text)).toBeUndefined();
-  });
+  it.each(["", "x", "2023-02-29T00:00:00Z", "2023-13-01T00:00:00Z", "2023-11-14T24:00:00Z", "1e999"])(
+    "%s is invalid",
+    (text) => {
+      expect(readTime(text)).toBeUndefined();
+    },
+  );
 });
 
 const row = (seconds: number | string, v = 1): string => `{"k":1,"t":${seconds},"v":${v}}`;

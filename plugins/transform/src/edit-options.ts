@@ -54,7 +54,7 @@ export const editSchema = z
       },
     ),
     epoch: field(
-      z.record(z.string(), z.enum(["s", "ms", "us"])),
+      z.record(z.string(), z.enum(["s", "ms", "us", "ns"])),
       {},
       {
         description:

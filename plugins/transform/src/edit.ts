@@ -10,8 +10,6 @@ import {
   type JsonValue,
   parseJson,
   spliceFields,
-  type UnixTimeUnit,
-  unixTimeToIso,
   writeJson,
 } from "@mqb/json";
 import {
@@ -35,7 +33,7 @@ import {
   type TemplateOptions,
   templateParts,
 } from "@mqb/sdk";
-import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, readUnixTime, type TableDescription, type UnixTimeUnit } from "@mqb/sdk/tables";
 import {
   expressionsOf,
   type FieldReference,
@@ -740,9 +738,9 @@ function copiedPath(template: string, env: TemplateOptions["env"]): readonly str
 function toInstant(value: JsonValue, unit: UnixTimeUnit, path: JsonPath): Uint8Array {
   if (value === null || value === "") return NULL;
 
-  const instant = unixTimeToIso(textOf(value), unit);
+  const instant = readUnixTime(textOf(value), unit)?.toString();
   if (instant !== undefined) return writeJson(instant);
   throw rejected("edit", `the field ${formatPath(path)} is not a Unix time in ${unit}`, {
-    hint: "set its epoch to s, ms or us; it must be a number within the years 1 to 9999",
+    hint: "set its epoch to s, ms, us or ns; it must be a number within the years 1 to 9999",
   });
 }

@@ -1,12 +1,11 @@
 /** Rewrites CSV cells from local conventions to the forms that typed columns accept. The cells stay strings. */
 import { asBuffer } from "@mqb/core/plugin";
 import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/core/unstable";
-import { type UnixTimeUnit, unixTimeToIso } from "@mqb/json";
-import { type CellOptions, datePattern, textColumns } from "../cell-options.ts";
+import { compileDateReader, readUnixTime, type UnixTimeUnit } from "@mqb/sdk/tables";
+import { type CellOptions, textColumns } from "../cell-options.ts";
 import { formatErrors } from "../errors.ts";
 import type { DecodedBatch, DecoderOptions } from "./decoder.ts";
 
-const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const PLAIN_NUMBER = /^-?\d+(?:\.\d+)?$/;
 /** A member of a row as the CSV reader writes it. */
 const CELL = /("[^"\\]*(?:\\.[^"\\]*)*":)(?:null|"([^"\\]*(?:\\.[^"\\]*)*)")/g;
@@ -21,24 +20,12 @@ interface Invalid {
 type Convention = (cell: string) => string | Invalid | undefined;
 
 function dates(format: string): Convention {
-  const pattern = datePattern(format)!;
-  const pad = (value: number | string): string => String(value).padStart(2, "0");
-  return (cell) => {
-    const parts = pattern.exec(cell)?.groups;
-    if (!parts) return undefined;
-    const { day = "", month = "", year = "", hour, minute, second = "00", half, zone = "" } = parts;
-    const century = Number(year) < 69 ? "20" : "19";
-    const number = /\d/.test(month) ? month : MONTHS.indexOf(month.slice(0, 3).toLowerCase()) + 1;
-    const date = `${year.length === 2 ? century : ""}${year}-${pad(number)}-${pad(day)}`;
-    const hours = half ? (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0) : Number(hour ?? 0);
-    const isTime = Number(hour ?? 0) <= (/a/i.test(half ?? "") ? 12 : 23) && !/^[6-9]/.test(minute ?? "");
-    if (new Date(date).getUTCDate() !== Number(day) || !isTime)
-      return {
-        reason: `is not a valid date as ${format}`,
-        hint: "check the order of day and month in csv.date_format",
-      };
-    return hour === undefined ? date : `${date}T${pad(hours)}:${minute}:${second.replace(",", ".")}${zone}`;
+  const reader = compileDateReader(format, { anyTime: true });
+  const invalid = {
+    reason: `is not a valid date as ${format}`,
+    hint: "check the order of day and month in csv.date_format",
   };
+  return (cell) => reader.read(cell)?.toString() ?? (reader.hasForm(cell) ? invalid : undefined);
 }
 
 function numbers(decimal: string, thousands: CellOptions["thousands"]): Convention {
@@ -59,9 +46,9 @@ function numbers(decimal: string, thousands: CellOptions["thousands"]): Conventi
 }
 
 function epochs(unit: UnixTimeUnit): Convention {
-  const invalid = { reason: `is not a Unix time in ${unit}`, hint: "set its csv.epoch to s, ms or us" };
+  const invalid = { reason: `is not a Unix time in ${unit}`, hint: "set its csv.epoch to s, ms, us or ns" };
   // A spreadsheet that writes 1.76731E+12 has dropped the last digits.
-  return (cell) => (/e/i.test(cell) ? invalid : (unixTimeToIso(cell, unit) ?? invalid));
+  return (cell) => (/e/i.test(cell) ? invalid : (readUnixTime(cell, unit)?.toString() ?? invalid));
 }
 
 interface Column {

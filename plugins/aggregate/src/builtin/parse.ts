@@ -1,5 +1,6 @@
 import { type JsonPath, parsePath } from "@mqb/json";
 import { isMqbError } from "@mqb/sdk";
+import { DURATION_UNITS, readDuration } from "@mqb/sdk/tables";
 import { invalidConfig } from "../errors.ts";
 import type { Builtin } from "./basic.ts";
 import { Count, latest, Mean, maximum, minimum, Selected, Sum } from "./basic.ts";
@@ -11,9 +12,6 @@ interface Signature {
   readonly arity: number;
   create(args: readonly string[]): Builtin;
 }
-
-/** In seconds. */
-const UNITS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** No decay. */
 const NO_DECAY: Decay = { alpha: 0 };
@@ -86,13 +84,9 @@ function parseDecay(text: string): Decay {
 }
 
 function parseHalfLife(text: string): number {
-  const [, amount, unit] = /^(\d+(?:\.\d+)?)\s*([A-Za-z]*)$/.exec(text) ?? [];
-  const units = Object.keys(UNITS).join(", ");
-  if (amount === undefined) throw new ArgumentError(`"${text}" is not a half-life such as 5m; the units are ${units}`);
-  const size = Object.hasOwn(UNITS, unit!) ? UNITS[unit!]! : undefined;
-  if (size === undefined) throw new ArgumentError(`the half-life "${text}" needs one of the units ${units}`);
-  const seconds = Number(amount) * size;
-  if (!(seconds > 0 && Number.isFinite(seconds)))
-    throw new ArgumentError(`the half-life "${text}" must be more than 0`);
-  return seconds;
+  const milliseconds = readDuration(text);
+  if (milliseconds === undefined)
+    throw new ArgumentError(`"${text}" is not a half-life such as 5m; the units are ${DURATION_UNITS}`);
+  if (milliseconds === 0) throw new ArgumentError(`the half-life "${text}" must be more than 0`);
+  return milliseconds / 1000;
 }

@@ -1,3 +1,5 @@
+import { readUnixTime, unixTimeUnit } from "../values/unix-time.ts";
+
 /**
  * The remedy for a CSV cell that a number or time column cannot take because of a local convention, if it has one.
  * @param field The name of the cell's column in the file.
@@ -15,7 +17,7 @@ export function conventionHint(field: string, cell: string, column: "number" | "
     const thousands = /\s/.test(group[1]!) ? "space" : group[1];
     return add(`${group[2]?.startsWith(",") ? "decimal=,&csv." : ""}thousands=${thousands}`);
   }
-  const unit = unixTimeUnit(text);
+  const unit = likelyUnit(text);
   if (unit) return `if it is a Unix time, ${add(`epoch.${field}=${unit}`)}`;
   const [, first, mark, second, year] = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)\b/.exec(text) ?? [];
   if (year === undefined) return undefined;
@@ -31,12 +33,12 @@ export function conventionHint(field: string, cell: string, column: "number" | "
  * @param number Its text, from whose length the unit is suggested.
  */
 export function unixTimeHint(field: string, number: string): string {
-  const unit = unixTimeUnit(number) ?? "s";
-  return `if it is a Unix time, convert it with the step '|edit?epoch.${field}=${unit}' (the units are s, ms and us)`;
+  const unit = likelyUnit(number) ?? "s";
+  return `if it is a Unix time, convert it with the step '|edit?epoch.${field}=${unit}' (the units are s, ms, us and ns)`;
 }
 
 /** The unit in which the number is a time between 1973 and 2286. */
-function unixTimeUnit(text: string): string | undefined {
-  const digits = /^(\d{9,10}|\d{12,13}|\d{15,16})(?:\.\d+)?$/.exec(text)?.[1]?.length;
-  return digits ? ["s", "ms", "us"][Math.floor(digits / 3) - 3] : undefined;
+function likelyUnit(text: string): string | undefined {
+  const seconds = (readUnixTime(text)?.epochMilliseconds ?? 0) / 1000;
+  return seconds >= 1e8 && seconds < 1e10 ? unixTimeUnit(Number(text)) : undefined;
 }

@@ -1,5 +1,6 @@
 /** Recognizes the ISO 8601 dates and times that every typed sink can store: from the year 1000 to 9999, with up to microseconds. */
 import type { ColumnType } from "@mqb/core/plugin";
+import { readDateTime } from "../values/date-time.ts";
 import { formatTimestamp, parseTimestamp } from "../values/temporal.ts";
 
 const DATE: ColumnType = { kind: "date" };
@@ -65,5 +66,5 @@ export function toPlainTimestamp(text: string, isInstant: boolean): string {
 
 function isCalendarDay(text: string): boolean {
   const day = Number(text.slice(DATE_LENGTH - 2, DATE_LENGTH));
-  return day <= 28 || new Date(text.slice(0, DATE_LENGTH)).getUTCDate() === day;
+  return day <= 28 || readDateTime(text.slice(0, DATE_LENGTH)) !== undefined;
 }

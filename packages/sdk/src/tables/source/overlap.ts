@@ -1,6 +1,7 @@
 import { EMPTY_BATCH, type OpenContext } from "@mqb/core/plugin";
 import { joinPosition, splitPosition } from "../../source/checkpointer.ts";
 import type { Page } from "../../source/cursor.ts";
+import { readDateTime } from "../values/date-time.ts";
 import { HASH_RANGE, hashOf, MAX_LISTED, type OpenPass, type Pass, type PassRows } from "./ties.ts";
 
 /** How much earlier than its commit an application may have taken the time of a row. */
@@ -239,14 +240,13 @@ function secondOf(value: string): string {
 
 /** Returns `NaN` for an unknown notation. */
 function instantOf(value: string): number {
-  const [, , date, , time, fraction = "", zone] = TIME.exec(value) ?? [];
-  return Date.parse(`${date} ${time}${fraction}${zone || "Z"}`);
+  return TIME.test(value) ? (readDateTime(value.slice("str:".length))?.epochMilliseconds ?? Number.NaN) : Number.NaN;
 }
 
 /** Returns the start of an earlier second, in the same notation. A value such as `infinity` stays as it is. */
 function earlier(value: string, ms: number): string {
   const [, type, date, separator = "", time, fraction = "", zone] = TIME.exec(value) ?? [];
-  const start = new Date(Date.parse(`${date}T${time}Z`) - ms);
+  const start = new Date((readDateTime(`${date}T${time}`)?.epochMilliseconds ?? Number.NaN) - ms);
   if (!(start.getUTCFullYear() > 0)) return value;
 
   return type + start.toISOString().slice(0, 19).replace("T", separator) + fraction.replace(/\d/g, "0") + zone;

@@ -87,12 +87,12 @@ export function formatOffset(offset: number): string {
 export const OFFSET_PATTERN = String.raw`Z|UTC|GMT|[+-]\d\d(?::?\d\d(?::\d\d)?)?`;
 
 const TIMESTAMP = new RegExp(
-  String.raw`^([+-]?\d{4,9})-(\d\d?)-(\d\d?)(?:[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?: ?(${OFFSET_PATTERN}))?( BC)?$`,
+  String.raw`^([+-]?\d{4,9})-(\d\d?)-(\d\d?)(?:[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,40}))?)?)?(?: ?(${OFFSET_PATTERN}))?( BC)?$`,
   "i",
 );
 /** ISO 8601's basic format, with the same groups. */
 const BASIC_TIMESTAMP = new RegExp(
-  String.raw`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?:[.,](\d+))?(${OFFSET_PATTERN})?$`,
+  String.raw`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?:[.,](\d{1,40}))?(${OFFSET_PATTERN})?$`,
   "i",
 );
 

@@ -1,3 +1,4 @@
+import { isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
 import { DAY_SECONDS, daysOf } from "./calendar.ts";
 import { DateTime, readDateTime } from "./date-time.ts";
 
@@ -54,4 +55,12 @@ export function readAnyTime(text: string): DateTime | undefined {
   const [, date, time = "000000", zone = ""] = DIGITS_OF_DATE.exec(trimmed) ?? [];
   if (date !== undefined) return readDateTime(`${date}T${time}${zone}`);
   return readDateTime(trimmed) ?? readUnixTime(trimmed);
+}
+
+/** Reads MongoDB's `{"$date": …}`, which has ISO 8601 or Unix milliseconds, alone or in `{"$numberLong": …}`. */
+export function readExtendedJsonDate(value: JsonValue): DateTime | undefined {
+  const date = isJsonObject(value) ? (value.get("$date") ?? null) : null;
+  const inner = isJsonObject(date) ? date.get("$numberLong") : date;
+  const text = inner instanceof JsonNumber ? inner.text : inner;
+  return typeof text === "string" ? (readDateTime(text) ?? readUnixTime(text, "ms")) : undefined;
 }

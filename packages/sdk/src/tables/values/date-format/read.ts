@@ -67,7 +67,7 @@ const DIRECTIVES: Readonly<Record<string, readonly [Field, string]>> = {
 const TIME_FIELDS: ReadonlySet<Field | undefined> = new Set(["hour", "minute", "second", "fraction", "half", "zone"]);
 const FRACTION = /^(\.?)[369]?f$/;
 /** The time that may follow a format that has only a date. */
-const USUAL_TIME = String.raw`(?:(?:,? +|T)(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)? ?(?<half>[AP]M)? ?(?<zone>${OFFSET_PATTERN})?)?`;
+const USUAL_TIME = String.raw`(?:(?:,? +|T)(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d{1,40}))?)? ?(?<half>[AP]M)? ?(?<zone>${OFFSET_PATTERN})?)?`;
 /** Bounds the cost of a format that a payload supplies. */
 const MAX_FORMAT_LENGTH = 200;
 
