@@ -48,3 +48,15 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
 export function evaluationError(reason: string): Error {
   return expressionErrors.EVALUATION({ reason });
 }
+
+const UNREADABLE = Symbol("unreadable value");
+
+/** Creates the error for a value that is present but cannot be read. A null in another field never excuses it. */
+export function unreadableValue(reason: string, hint?: string): Error {
+  const error = expressionErrors.EVALUATION({ reason }, hint === undefined ? {} : { hint });
+  return Object.defineProperty(error, UNREADABLE, { value: true });
+}
+
+export function isUnreadableValue(error: unknown): boolean {
+  return error instanceof Error && UNREADABLE in error;
+}

@@ -5,10 +5,11 @@ import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
 import { writeValue } from "./compile/writer.ts";
 import { distinguishedFields } from "./distinct.ts";
+import { isUnreadableValue } from "./errors.ts";
 import { MessageSource } from "./message-source.ts";
 import { shapeOf } from "./shape.ts";
 import { parseExpression } from "./syntax/parser.ts";
-import { toJson, type Value, withExactTimes } from "./value.ts";
+import { toJson, type Value } from "./value.ts";
 
 /** Compiles a computation on messages. Throws `config` errors. */
 export function compileEvaluator(source: string, options: ExpressionOptions = {}): Required<Evaluator> {
@@ -29,11 +30,11 @@ export function compileEvaluator(source: string, options: ExpressionOptions = {}
   const compute = (): Value => {
     frame.reset();
     try {
-      // Only the expressions that mq-bridge also has must truncate times as it does.
-      return options.isField ? withExactTimes(code(frame)) : code(frame);
+      return code(frame);
     } catch (error) {
       // As in SQL, an operation on null yields null.
-      if (options.isField && required.some((slot) => messages.field(slot) === null)) return null;
+      const mayBeNull = options.isField && !isUnreadableValue(error);
+      if (mayBeNull && required.some((slot) => messages.field(slot) === null)) return null;
       throw error;
     }
   };

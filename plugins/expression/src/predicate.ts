@@ -5,7 +5,7 @@ import { type BulkTest, TestResult } from "./compile/bulk.ts";
 import { compileTest } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { type Code, Frame } from "./compile/frame.ts";
-import { expressionErrors } from "./errors.ts";
+import { expressionErrors, isUnreadableValue } from "./errors.ts";
 import { MessageSource } from "./message-source.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import { isList, isObject, typeName } from "./value.ts";
@@ -31,9 +31,9 @@ function hasAlternatives(source: string): boolean {
   return /\bor\b|\|\|/i.test(source);
 }
 
-/** Whether the error is a type mismatch, as opposed to an exceeded limit or an unreadable payload. */
+/** Whether the error is a type mismatch, as opposed to an exceeded limit, or an unreadable payload or value. */
 function isTypeMismatch(error: unknown): boolean {
-  return isMqbError(error) && error.code === expressionErrors.EVALUATION.code;
+  return isMqbError(error) && error.code === expressionErrors.EVALUATION.code && !isUnreadableValue(error);
 }
 
 class CompiledPredicate implements Predicate {

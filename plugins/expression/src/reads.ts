@@ -2,7 +2,7 @@ import type { MessagePart } from "@mqb/sdk";
 import type { ExpressionOptions } from "@mqb/sdk/unstable";
 import { compile } from "./compile/compile.ts";
 import { chainOf, Fields } from "./compile/fields.ts";
-import { isZoneName } from "./dates/create.ts";
+import { zoneOfName } from "./dates/create.ts";
 import { parseExpression } from "./syntax/parser.ts";
 import type { MemberNode, Node } from "./syntax/tree.ts";
 
@@ -66,7 +66,7 @@ function isGenerated(node: Node): boolean {
 
 /** Where a date is expected, the name of a zone means the current time there. */
 function isZoneLiteral(node: Node): boolean {
-  return node.type === "literal" && typeof node.value === "string" && isZoneName(node.value);
+  return node.type === "literal" && typeof node.value === "string" && zoneOfName(node.value) !== undefined;
 }
 
 function nodesIn(value: unknown): Node[] {

@@ -54,6 +54,16 @@ const FUNCTION_DESCRIPTIONS: Descriptions = {
   startsWith: ["whether the string begins with the other one", "startsWith('orders.eu', 'orders.')", "true"],
   endsWith: ["whether the string ends with the other one", "endsWith('rows.csv', '.csv')", "true"],
   split: ["the parts of the string between separators", "split('a,b,c', ',')", '["a","b","c"]'],
+  join: [
+    "the items of the array as one string, with the separator (default `,`) between them; null items are omitted",
+    "join(['a', 2, null], '-')",
+    '"a-2"',
+  ],
+  replace: [
+    "the string with every occurrence of the second one replaced by the third; neither is a pattern",
+    "replace('1.234.567', '.', '')",
+    '"1234567"',
+  ],
   matches: [
     "whether the regular expression (RE2) is found in the string",
     "matches('EU-123', '^[A-Z]+-[0-9]+$')",
@@ -105,6 +115,12 @@ const FUNCTION_DESCRIPTIONS: Descriptions = {
     "mergeDeep([{a: {b: 1}}, {a: {c: 2}}])",
     '{"a":{"b":1,"c":2}}',
   ],
+  parseJson: [
+    "the value that a string of JSON contains; null for an empty string, and any other value unchanged",
+    `parseJson('{"id": 7}').id`,
+    "7",
+  ],
+  toJson: ["the value as a string of JSON", "toJson([1, 'a'])", '"[1,\\"a\\"]"'],
   date: ["Unix seconds of the string, in UTC", "date('2024-03-15 10:20:30')", "1710498030"],
   time: ["seconds since midnight", "time('10:20:30')", "37230"],
   duration: ["the duration in seconds", "duration('1h 30m')", "5400"],
@@ -127,6 +143,11 @@ const FUNCTION_DESCRIPTIONS: Descriptions = {
     "a date with methods, from a string or Unix milliseconds, or the current time; the second argument is the time zone for a string without an offset",
     "d('2024-03-15 10:20', 'Europe/Berlin').timestamp()",
     "1710494400000",
+  ],
+  parseDate: [
+    "a date with methods, from a string in the given [format](../routes/dates.md#formats); the third argument is the time zone for a string without an offset",
+    "parseDate('15.03.2024 10:20', 'DD.MM.YYYY HH:mm', 'Europe/Berlin')",
+    '"2024-03-15T10:20:00+01:00"',
   ],
 };
 
@@ -157,7 +178,11 @@ const METHOD_DESCRIPTIONS: Descriptions = {
     `${SAMPLE_DATE}.diff('2024-03-14T10:20:30Z', 'hour')`,
     "24",
   ],
-  format: ["the time formatted with a strftime pattern", `${SAMPLE_DATE}.format('%d.%m.%Y')`, '"15.03.2024"'],
+  format: [
+    "the time as a string in the given [format](../routes/dates.md#formats)",
+    `${SAMPLE_DATE}.format('%d.%m.%Y')`,
+    '"15.03.2024"',
+  ],
   tz: ["the same moment in another time zone", `${SAMPLE_DATE}.tz('Asia/Tokyo').hour()`, "19"],
   isSame: ["whether it is the same time, or in the same unit", `${SAMPLE_DATE}.isSame('2024-03-01', 'month')`, "true"],
   isBefore: ["whether it is before the other time", `${SAMPLE_DATE}.isBefore('2024-03-16')`, "true"],
@@ -177,7 +202,11 @@ const METHOD_DESCRIPTIONS: Descriptions = {
   isLeapYear: ["whether its year has 366 days", `${SAMPLE_DATE}.isLeapYear()`, "true"],
   timestamp: ["Unix milliseconds", `${SAMPLE_DATE}.timestamp()`, "1710498030000"],
   offsetName: ["the name of its time zone", `${SAMPLE_DATE}.tz('Europe/Berlin').offsetName()`, '"Europe/Berlin"'],
-  isValid: ["whether the date is valid", "d('no time').isValid()", "false"],
+  isValid: [
+    "whether the date could be read, and is not null; any other use of an unreadable date is an error",
+    "d('no time').isValid()",
+    "false",
+  ],
   isToday: ["whether its day is today", "d().isToday()", "true"],
   isYesterday: ["whether it was yesterday", "d().isYesterday()", "false"],
   isTomorrow: ["whether it is tomorrow", "d().add(1, 'day').isTomorrow()", "true"],

@@ -1,6 +1,6 @@
 import { Decimal, isJsonArray, isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
 import { Moment } from "./dates/moment.ts";
-import { compare, toDouble } from "./number/arithmetic.ts";
+import { compare } from "./number/arithmetic.ts";
 import type { ZenNumber } from "./number/decimal.ts";
 import { exactNumberText, jsonNumberText, readNumberText } from "./number/text.ts";
 
@@ -15,29 +15,25 @@ export type Value =
   | Interval
   | Moment;
 
-/** A range of numbers, or of times by their Unix milliseconds. */
-export class Interval {
-  readonly from: ZenNumber;
-  readonly to: ZenNumber;
+/** A range of numbers or of dates. */
+export class Interval<End extends ZenNumber | Moment = ZenNumber | Moment> {
+  readonly from: End;
+  readonly to: End;
   readonly closed: readonly [boolean, boolean];
-  readonly isTemporal: boolean;
 
-  constructor(from: ZenNumber, to: ZenNumber, closed: readonly [boolean, boolean], isTemporal = false) {
+  constructor(from: End, to: End, closed: readonly [boolean, boolean]) {
     this.from = from;
     this.to = to;
     this.closed = closed;
-    this.isTemporal = isTemporal;
   }
 
-  has(value: ZenNumber): boolean {
-    const [low, high] = [compare(value, this.from), compare(value, this.to)];
-    return (low > 0 || (low === 0 && this.closed[0])) && (high < 0 || (high === 0 && this.closed[1]));
+  isNumeric(): this is Interval<ZenNumber> {
+    return isNumber(this.from);
   }
 
   toString(): string {
     const [open, close] = [this.closed[0] ? "[" : "(", this.closed[1] ? "]" : ")"];
-    const format = (end: ZenNumber): string =>
-      this.isTemporal ? String(new Moment(toDouble(end))) : jsonNumberText(end);
+    const format = (end: ZenNumber | Moment): string => (isNumber(end) ? jsonNumberText(end) : String(end));
     return `${open}${format(this.from)}..${format(this.to)}${close}`;
   }
 }
@@ -67,10 +63,9 @@ export function typeName(value: Value): string {
 
 /** The `==` operator: same type and value. Arrays and objects are never equal. */
 export function isEqual(a: Value, b: Value): boolean {
+  if (a instanceof Moment && b instanceof Moment) return a.compare(b) === 0;
   if (a === b) return a === null || typeof a !== "object";
-  if (isNumber(a) && isNumber(b)) return compare(a, b) === 0;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  return "epoch" in a && "epoch" in b && a.epoch === b.epoch;
+  return isNumber(a) && isNumber(b) && compare(a, b) === 0;
 }
 
 export function fromJson(value: JsonValue): Value {
@@ -90,17 +85,10 @@ export function toExactJson(value: Value): string {
   return serialize(value, exactNumberText);
 }
 
-/** Replaces each date with a string that has the fraction of its second, which `toJson` omits. */
-export function withExactTimes(value: Value): Value {
-  if (isList(value)) return value.map(withExactTimes);
-  if (isObject(value)) return new Map([...value].map(([key, item]) => [key, withExactTimes(item)]));
-  return value instanceof Moment ? value.toExactString() : value;
-}
-
 function serialize(value: Value, number: (value: ZenNumber) => string): string {
   if (isNumber(value)) return number(value);
   if (isList(value)) return `[${value.map((item) => serialize(item, number)).join(",")}]`;
   if (isObject(value))
     return `{${[...value].map(([key, item]) => `${JSON.stringify(key)}:${serialize(item, number)}`).join(",")}}`;
-  return JSON.stringify(value instanceof Interval || (typeof value === "object" && value) ? String(value) : value);
+  return JSON.stringify(value instanceof Interval ? String(value) : value);
 }

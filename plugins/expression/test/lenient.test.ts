@@ -54,6 +54,15 @@ test.each<[string, number[]]>([
   expect([[...result.matched], result.failed]).toEqual([matched, undefined]);
 });
 
+test.each(["on", "on == true", "false != on", "bool(on)", "not (not on)", "on and true", "(on ? 1 : 0) == 1"])(
+  "%s reads the booleans of any source",
+  (source) => {
+    const values = [true, "true", 1, "1", "t", false, "FALSE", 0, "0", "f"];
+    const result = predicate(source, OPTIONS).test(batchOf(values.map((on) => new Message(JSON.stringify({ on })))));
+    expect([[...result.matched], result.failed]).toEqual([[0, 1, 2, 3, 4], undefined]);
+  },
+);
+
 test("reads only metadata of a payload that is not JSON", () => {
   const batch = batchOf([new Message("open", { topic: "door" })]);
   expect([...predicate("headers.topic = 'door'", OPTIONS).test(batch).matched]).toEqual([0]);

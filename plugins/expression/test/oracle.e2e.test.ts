@@ -41,6 +41,17 @@ test.each([
   expect(await queryEngine([{ source, context: {} }])).toEqual([{ value: theirs }]);
 });
 
+// Also listed there.
+test.each([
+  ['date("2024-03-15 10:20")', { value: 1710498000 }, { error: expect.any(String) }],
+  ["d(text)", { error: "text is not a date in ISO 8601 or a Unix time" }, { value: "Invalid date" }],
+  ["d(null)", { value: null }, { value: "Invalid date" }],
+])("reads more times, and has no placeholder for the others: %s", async (source, actual, theirs) => {
+  const context = { text: "x" };
+  expect(evaluate(source, context)).toEqual(actual);
+  expect(await queryEngine([{ source, context }])).toEqual([theirs]);
+});
+
 function differences(queries: readonly Query[], responses: readonly EngineResult[]): object[] {
   return queries.flatMap(({ source, context, unary }, index) => {
     const response = responses[index]!;

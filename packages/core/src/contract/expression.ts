@@ -29,13 +29,13 @@ export interface FieldReference {
 export interface ExpressionOptions {
   /**
    * Whether a string is compared as the number, boolean or time that it contains, so that `"10"` is greater than 9.
-   * Where SQL and mq-bridge read an expression differently, as with `"Unit Price" > 9`, SQL's reading then applies.
-   * Default: `false`.
+   * Where SQL and mq-bridge read an expression differently, as with `"Unit Price" > 9`, SQL's reading then applies. A date keeps the
+   * fraction of its second, and an object the written order of its members. Default: `false`.
    */
   readonly lenient?: boolean | undefined;
   /**
    * The result is one field and not a document. As in SQL, `a = 1` then compares instead of assigning, and an operation on null
-   * yields null. A date keeps the fraction of its second. Default: `false`.
+   * yields null. Default: `false`.
    */
   readonly isField?: boolean | undefined;
 }

@@ -36,6 +36,8 @@ const COMPARISON_RESULTS: Readonly<Record<string, readonly [number, number, numb
   ">": [0, 0, 1],
   ">=": [0, 1, 1],
 };
+const PLAIN_DATE = /^\d{4}-\d\d-\d\d$/;
+const HYPHEN = 0x2d;
 /** The equivalent operator for swapped operands. */
 const SWAPPED: Readonly<Record<string, string>> = { "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
 
@@ -55,10 +57,36 @@ export function bulkTest(node: Node, resolver: SlotResolver): BulkTest | undefin
       operator === "and" ? TestResult.yes : TestResult.no,
     );
   const constants = [left, right, ...(right.type === "list" ? right.items : [])];
-  if (constants.some((one) => one.type === "literal" && !resolver.isText(String(one.value)))) return undefined;
+  const values = constants.flatMap((one) =>
+    one.type === "literal" && !resolver.isText(String(one.value)) ? [String(one.value)] : [],
+  );
+  if (!values.every((value) => PLAIN_DATE.test(value))) return undefined;
+
+  const test = comparisonTest(node, resolver);
+  return test && values.length > 0 ? onlyForDates(test, resolver.slotOf(left) ?? resolver.slotOf(right)!) : test;
+}
+
+function comparisonTest(node: Binary, resolver: SlotResolver): BulkTest | undefined {
+  const { operator, left, right } = node;
   if (operator === "in" || operator === "not in") return membership(node, resolver);
   if (!COMPARISON_RESULTS[operator]) return undefined;
   return stringTest(operator, left, right, resolver) ?? numberTest(node, resolver);
+}
+
+/** Bytes decide whether a field equals a date only if it is spelled as a date. Another value may be that day's midnight. */
+function onlyForDates(test: BulkTest, slot: number): BulkTest {
+  return (located, batch, testResults) => {
+    test(located, batch, testResults);
+    const { kinds, starts, ends, width } = located;
+    const { length, unsafeSlab: slab } = batch;
+    for (let i = 0, at = slot; i < length; i++, at += width) {
+      if (kinds[at]! < FieldKind.number) continue;
+      const bytes = slab ? slab.bytes : batch.payload(i);
+      const start = starts[at]!;
+      const isDate = ends[at]! - start === '"YYYY-MM-DD"'.length && bytes[start + '"YYYY-MM'.length] === HYPHEN;
+      if (!isDate) testResults[i] = TestResult.unknown;
+    }
+  };
 }
 
 /** A field used directly as a boolean. */

@@ -3,7 +3,9 @@ import type { ExpressionOptions } from "@mqb/sdk/unstable";
 import { METHODS } from "../dates/methods.ts";
 import { Moment } from "../dates/moment.ts";
 import { expressionErrors } from "../errors.ts";
+import type { CallSite } from "../functions/arguments.ts";
 import { assign } from "../functions/collections.ts";
+import { constantDate, isConstantDate } from "../functions/dates.ts";
 import { FUNCTIONS } from "../functions/index.ts";
 import { toText } from "../functions/types.ts";
 import { negate } from "../number/arithmetic.ts";
@@ -12,12 +14,13 @@ import { METADATA_NAMES } from "../syntax/sql.ts";
 import type { Assignment, CallNode, Node } from "../syntax/tree.ts";
 import { Interval, isList, isNumber, isObject, type Value } from "../value.ts";
 import { member, slice } from "./access.ts";
+import { arithmeticOrOrder, expectBoolean, isFieldAccess, isTextual, lenientBinary } from "./binary.ts";
 import { type BulkTest, bulkTest } from "./bulk.ts";
 import { type Chain, chainOf, type Fields } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
-import { asBoolean, asNumber, lenientOperator, spellsValue } from "./lenient.ts";
+import { asBoolean, asTruth, spellsValue } from "./lenient.ts";
 import { elementsOf, LOOPS } from "./loops.ts";
-import { withOperandErrors } from "./operand-errors.ts";
+import { fieldName } from "./operand-errors.ts";
 import { OPERATORS, unsupported } from "./operators.ts";
 import { fieldWriter, objectWriter, valueWriter, type Writer } from "./writer.ts";
 
@@ -46,7 +49,7 @@ export function compileWriter(node: Node, compilation: Compilation): { code: Cod
 /** Like `compile`, and also creates a batch test if the expression allows it. */
 export function compileTest(node: Node, compilation: Compilation): { code: Code; bulk: BulkTest | undefined } {
   const compiler = new Compiler(compilation);
-  return { code: compiler.code(node), bulk: bulkTest(node, compiler) };
+  return { code: compiler.condition(node), bulk: bulkTest(node, compiler) };
 }
 
 /** Reserved names, which do not refer to payload fields. */
@@ -62,7 +65,6 @@ const FUNCTION_SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["touppercase", "upper"],
   ["now", "d"],
 ]);
-const COMPARISONS = new Set(["==", "!=", "<", ">", "<=", ">="]);
 
 class Compiler {
   private readonly compilation: Compilation;
@@ -94,11 +96,11 @@ class Compiler {
         return (frame) => slice(of(frame), from?.(frame), to?.(frame));
       }
       case "unary":
-        return this.unary(node.operator, this.code(node.of));
+        return this.unary(node.operator, node.operator === "not" ? this.condition(node.of) : this.code(node.of));
       case "binary":
         return this.binary(node);
       case "conditional": {
-        const [when, then, other] = [this.code(node.when), this.code(node.then), this.code(node.other)];
+        const [when, then, other] = [this.condition(node.when), this.code(node.then), this.code(node.other)];
         return (frame) => (expectBoolean(when(frame)) ? then(frame) : other(frame));
       }
       case "list": {
@@ -120,10 +122,16 @@ class Compiler {
       case "method":
         if (!Object.hasOwn(METHODS, node.name) && isFunction(node.name))
           return this.call({ type: "call", at: node.at, name: node.name, inputs: [node.of, ...node.inputs] });
-        return this.method(node.name, this.code(node.of), node.inputs, node.at);
+        return this.method(node);
       case "block":
         return this.block(node.assignments, node.result);
     }
+  }
+
+  /** Compiles a node whose value is used as a boolean. */
+  condition(node: Node): Code {
+    const code = this.code(node);
+    return this.compilation.lenient && isFieldAccess(node) ? (frame) => asTruth(code(frame)) : code;
   }
 
   /** Creates a JSON writer for the node that `code` evaluates. */
@@ -135,7 +143,8 @@ class Compiler {
       key.type === "literal" && typeof key.value === "string" ? key.value : undefined,
     );
     if (keys.includes(undefined) || new Set(keys).size < keys.length) return valueWriter(code);
-    return objectWriter(node.members.map(([, value], at) => [keys[at]!, this.writer(value, this.code(value))]));
+    const members = node.members.map(([, value], at) => [keys[at]!, this.writer(value, this.code(value))] as const);
+    return objectWriter(this.inOutputOrder(members));
   }
 
   /** Compiles a name or member access on the payload, the metadata, a loop element or another value. */
@@ -231,7 +240,9 @@ class Compiler {
       const test = this.stringTest(left, right) ?? this.stringTest(right, left);
       if (test) return operator === "==" ? test : (frame) => !test(frame);
     }
-    const [a, b] = [this.code(left), this.code(right)];
+    const [a, b] = takesBooleans(node)
+      ? [this.condition(left), this.condition(right)]
+      : [this.code(left), this.code(right)];
     if (this.compilation.lenient && operator !== "and" && operator !== "??" && !isTextual(node))
       return lenientBinary(node, a, b);
     // CSV fields and metadata are strings: a boolean literal implies that the other side is meant as a boolean.
@@ -269,12 +280,19 @@ class Compiler {
     const pairs = members.map(([key, value]) => [this.code(key), this.code(value)] as const);
     return (frame) => {
       const values = pairs.map(([key, value]) => [toText(key(frame)), value(frame)] as const);
-      // Reversed, as in mq-bridge; the first duplicate key wins.
-      return new Map(values.reverse());
+      // The first of two equal keys wins.
+      const object = new Map(this.inOutputOrder(values));
+      return object.size === values.length ? object : new Map([...object, ...values.toReversed()]);
     };
   }
 
-  private call({ name: written, inputs, alias, at }: CallNode): Code {
+  /** mq-bridge reverses the members of an object. A lenient expression keeps them as they were written. */
+  private inOutputOrder<T>(members: readonly T[]): readonly T[] {
+    return this.compilation.lenient ? members : members.toReversed();
+  }
+
+  /** @param isProbed The result is only asked whether it `isValid()`. */
+  private call({ name: written, inputs, alias, at }: CallNode, isProbed = false): Code {
     const name = FUNCTION_SYNONYMS.get(written.toLowerCase()) ?? written;
     if (Object.hasOwn(LOOPS, name)) {
       if (inputs.length !== 2) throw this.syntaxError(at, `${name} takes 2 arguments, not ${inputs.length}`);
@@ -289,9 +307,14 @@ class Compiler {
     if (!definition) throw this.syntaxError(at, `there is no function "${name}"`);
     if (alias !== undefined) throw this.syntaxError(at, `${name} is not a loop, so it does not support "as"`);
     this.checkArity(name, definition.inputs, inputs.length, at);
-    const codes = inputs.map((input) => this.code(input));
-    const constants = inputs.map((input) => (input.type === "literal" ? input.value : undefined));
-    const call = definition.prepare ? this.specialize(() => definition.prepare!(constants), at) : definition.call;
+    const codes = inputs.map((input) => (name === "bool" ? this.condition(input) : this.code(input)));
+    const site = this.siteOf(inputs);
+    const call = "prepare" in definition ? this.specialize(() => definition.prepare(site), at) : definition.call;
+    if (!isProbed && isConstantDate(name, site)) {
+      const date = this.specialize(() => constantDate(call, site), at);
+      return () => date;
+    }
+
     const generic: Code = (frame) => {
       const values = codes.map((code) => code(frame));
       for (const value of values) if (isList(value)) frame.step(value.length);
@@ -303,18 +326,29 @@ class Compiler {
     return (frame) => frame.source.plainNumber(slot) ?? generic(frame);
   }
 
-  private method(name: string, of: Code, inputs: readonly Node[], at: number): Code {
+  private method({ name, of: receiver, inputs, at }: Extract<Node, { type: "method" }>): Code {
+    const of = receiver.type === "call" ? this.call(receiver, name === "isValid") : this.code(receiver);
     const definition = Object.hasOwn(METHODS, name) ? METHODS[name]! : undefined;
     if (!definition) throw this.syntaxError(at, `there is no method "${name}"`);
     this.checkArity(name, definition.inputs, inputs.length, at);
     const codes = inputs.map((input) => this.code(input));
+    const site = this.siteOf(inputs);
+    const call = "prepare" in definition ? this.specialize(() => definition.prepare(site), at) : definition.call;
     return (frame) => {
       const value = of(frame);
       if (!(value instanceof Moment)) throw unsupported(name);
-      return definition.call(
+      return call(
         value,
         codes.map((code) => code(frame)),
       );
+    };
+  }
+
+  private siteOf(inputs: readonly Node[]): CallSite {
+    return {
+      constants: inputs.map((input) => (input.type === "literal" ? input.value : undefined)),
+      names: inputs.map(fieldName),
+      isLenient: this.compilation.lenient === true,
     };
   }
 
@@ -370,27 +404,19 @@ function metadata(path: readonly (string | number)[]): Code {
   return (frame) => frame.source.meta(key);
 }
 
-function expectBoolean(value: Value): boolean {
-  if (typeof value === "boolean") return value;
-  throw unsupported("JumpIfFalse");
-}
-
 function interval(from: Value, to: Value, closed: readonly [boolean, boolean]): Value {
   if (isNumber(from) && isNumber(to)) return new Interval(from, to, closed);
-  if (from instanceof Moment && to instanceof Moment) return new Interval(from.epoch, to.epoch, closed, true);
+  if (from instanceof Moment && to instanceof Moment) return new Interval(from, to, closed);
   throw unsupported("Interval");
-}
-
-function isNumericLiteral(node: Node): boolean {
-  return node.type === "number" || (node.type === "unary" && node.operator !== "not" && node.of.type === "number");
 }
 
 function isBoolean(node: Node): boolean {
   return node.type === "literal" && typeof node.value === "boolean";
 }
 
-function isFieldAccess(node: Node): boolean {
-  return chainOf(node) !== undefined;
+function takesBooleans({ operator, left, right }: Extract<Node, { type: "binary" }>): boolean {
+  if (operator === "==" || operator === "!=") return isBoolean(left) || isBoolean(right);
+  return operator === "and" || operator === "or";
 }
 
 /** The field that has a default or is compared with null. A default at the offset of its operator was added for `LIKE`. */
@@ -401,48 +427,4 @@ function optionalOperand({ operator, left, right, at }: Extract<Node, { type: "b
 
 function nameOf({ name, path }: Chain): string {
   return formatPath([name, ...path]);
-}
-
-/** Whether a node is written as text, so that `+` joins it even if it spells a number, as in `'0' + zip`. */
-function isTextual(node: Node): boolean {
-  if (node.type === "binary") return node.operator === "+" && (isTextual(node.left) || isTextual(node.right));
-  if (node.type === "call") return node.name.toLowerCase() === "string";
-  return node.type === "template" || (node.type === "literal" && typeof node.value === "string");
-}
-
-function lenientBinary({ operator, left, right }: Extract<Node, { type: "binary" }>, a: Code, b: Code): Code {
-  if (operator === "or") return (frame) => eitherOf(a, b, frame);
-  const asNumbers = COMPARISONS.has(operator) && [left, right].some(isNumericLiteral);
-  const compute = withOperandErrors(lenientOperator(operator), { operator, left, right, asNumbers });
-  return (frame) => {
-    const [one, other] = [a(frame), b(frame)];
-    if (isList(other)) frame.step(other.length);
-    return compute(one, other);
-  };
-}
-
-/** As in SQL, `a > 1 or b > 1` is true if `b` matches, even if `a` is null. */
-function eitherOf(a: Code, b: Code, frame: Frame): Value {
-  try {
-    if (expectBoolean(a(frame))) return true;
-  } catch (error) {
-    if (b(frame) === true) return true;
-    throw error;
-  }
-  return b(frame);
-}
-
-function arithmeticOrOrder({ operator, left, right }: Extract<Node, { type: "binary" }>, a: Code, b: Code): Code {
-  // Metadata, CSV fields and many columns are strings: a numeric literal implies that the other side is meant as a
-  // number.
-  const compares = COMPARISONS.has(operator);
-  const [leftRead, rightRead] = [
-    isFieldAccess(left) && isNumericLiteral(right),
-    isFieldAccess(right) && isNumericLiteral(left),
-  ];
-  const asNumbers = compares && (leftRead || rightRead);
-  const compute = withOperandErrors(OPERATORS[operator]!, { operator, left, right, asNumbers });
-  if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
-  if (compares && rightRead) return (frame) => compute(a(frame), asNumber(b(frame)));
-  return (frame) => compute(a(frame), b(frame));
 }

@@ -4,6 +4,9 @@ import type { Value } from "../value.ts";
 /** Maximum number of loop steps per evaluation. */
 export const MAX_STEPS = 1_000_000;
 
+/** Limits the text that the functions of one evaluation create or parse to 128 million characters. */
+const CHARACTERS_PER_STEP = 128;
+
 /** Provides the values of the current message. There is one per compiled expression. */
 export interface Source {
   /** The field that was compiled to this slot. */
@@ -41,6 +44,10 @@ export class Frame {
   step(count = 1): void {
     this.steps += count;
     if (this.steps > MAX_STEPS) throw expressionErrors.STEP_LIMIT({ limit: MAX_STEPS });
+  }
+
+  stepText(length: number): void {
+    this.step(Math.floor(length / CHARACTERS_PER_STEP));
   }
 }
 

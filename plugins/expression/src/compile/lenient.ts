@@ -1,12 +1,17 @@
 // In a lenient expression, text is compared as the number, boolean or time that it spells, because CSV has no other type.
-import { createMoment } from "../dates/create.ts";
+import { readDateTime } from "@mqb/sdk/tables";
+import { createMoment, readMoment } from "../dates/create.ts";
 import { Moment } from "../dates/moment.ts";
-import { toDouble } from "../number/arithmetic.ts";
+import { readTimeOfDay } from "../dates/time-of-day.ts";
 import { numberFromText } from "../number/text.ts";
 import { Interval, isEqual, isList, isNumber, type Value } from "../value.ts";
 import { OPERATORS, type Operator } from "./operators.ts";
 
-const ISO_DATE = /^\d{4}-\d\d-\d\d/;
+const TRUTHS: ReadonlyMap<Value, boolean> = new Map<Value, boolean>([
+  ...[1, "1", "t"].map((value) => [value, true] as const),
+  ...[0, "0", "f"].map((value) => [value, false] as const),
+]);
+const MISSING = new Moment(Number.NaN);
 
 /** Converts a numeric string to a number and returns other values unchanged. */
 export function asNumber(value: Value): Value {
@@ -17,32 +22,42 @@ export function asBoolean(value: Value): Value {
   return typeof value === "string" && /^(?:true|false)$/i.test(value) ? value.length === "true".length : value;
 }
 
-/** Whether a string can equal a value of another type. */
+/** Where a boolean is expected, also reads the `1` and `0` of SQLite and MySQL, and the `t` and `f` of PostgreSQL's CSV. */
+export function asTruth(value: Value): Value {
+  return TRUTHS.get(value) ?? asBoolean(value);
+}
+
+/** Whether a string can equal a value of another type, or another string. */
 export function spellsValue(text: string): boolean {
-  return asBoolean(asNumber(text)) !== text;
+  return asBoolean(asNumber(text)) !== text || readDateTime(text) !== undefined;
 }
 
-/** A number is a Unix time in the unit that puts it between 1973 and 5138, from seconds to nanoseconds. */
+/** Beside a time, an empty string is a missing date, as an empty cell of a CSV file is. */
 function asMoment(value: Value): Moment | undefined {
-  if (isNumber(value)) {
-    const count = toDouble(value);
-    const milliseconds = [count * 1e3, count, count / 1e3, count / 1e6].find((ms) => ms < 1e14);
-    return milliseconds !== undefined && milliseconds >= 1e11 ? createMoment(milliseconds) : undefined;
-  }
-  const isTime = value instanceof Moment || (typeof value === "string" && ISO_DATE.test(value));
-  const moment = isTime ? createMoment(value) : undefined;
-  return Number.isNaN(moment?.epoch) ? undefined : moment;
+  return value === "" ? MISSING : readMoment(value);
 }
 
-/** Two strings are compared as they are, so that "007" differs from "7". */
+/** Two strings are compared as they are, so that "007" differs from "7", unless one is a timestamp. */
 function equals(left: Value, right: Value): boolean {
-  if (typeof left === typeof right) return isEqual(left, right);
-  return isEqual(asBoolean(asNumber(left)), asBoolean(asNumber(right)));
+  if (left instanceof Moment) return equalsMoment(left, right);
+  if (right instanceof Moment) return equalsMoment(right, left);
+  if (isEqual(left, right)) return true;
+  if (isTime(right) || isTime(left)) return readMoment(left)?.compare(readMoment(right) ?? MISSING) === 0;
+  return typeof left !== typeof right && isEqual(asBoolean(asNumber(left)), asBoolean(asNumber(right)));
+}
+
+function equalsMoment(moment: Moment, other: Value): boolean {
+  if (other === null) return moment.isMissing;
+  return moment.compare(asMoment(other) ?? createMoment(other)) === 0;
 }
 
 function isIn(value: Value, container: Value): boolean {
   if (isList(container)) return container.some((item) => equals(value, item));
-  return OPERATORS["in"]!(container instanceof Interval ? asNumber(value) : value, container) === true;
+  return OPERATORS["in"]!(container instanceof Interval ? asEndOf(container, value) : value, container) === true;
+}
+
+function asEndOf(range: Interval, value: Value): Value {
+  return range.isNumeric() ? asNumber(value) : (asMoment(value) ?? createMoment(value));
 }
 
 export function lenientOperator(operator: string): Operator {
@@ -55,7 +70,25 @@ export function lenientOperator(operator: string): Operator {
   return (left, right) => {
     const [a, b] = [asNumber(left), asNumber(right)];
     if (isNumber(a) && isNumber(b)) return compute(a, b);
-    const [from, to] = isOrder ? [asMoment(a), asMoment(b)] : [];
-    return from && to ? compute(from, to) : compute(left, right);
+    const times = isOrder ? (asMoments(left, right) ?? asTimesOfDay(left, right)) : undefined;
+    return times ? compute(times[0], times[1]) : compute(left, right);
   };
+}
+
+function asMoments(left: Value, right: Value): [Moment, Moment] | undefined {
+  const from = asMoment(left);
+  const to = from && asMoment(right);
+  // An empty string beside a number is no missing date.
+  const hasTime = (left !== "" && right !== "") || isTime(left) || isTime(right);
+  return from && to && hasTime ? [from, to] : undefined;
+}
+
+/** Whether a value can only be a time. A number may be one too. */
+export function isTime(value: Value): boolean {
+  return value instanceof Moment || (typeof value === "string" && readDateTime(value) !== undefined);
+}
+
+function asTimesOfDay(left: Value, right: Value): [number, number] | undefined {
+  const [from, to] = [left, right].map((value) => (typeof value === "string" ? readTimeOfDay(value) : undefined));
+  return from === undefined || to === undefined ? undefined : [from, to];
 }

@@ -24,7 +24,7 @@ export const LOOPS: Readonly<Record<string, Loop>> = {
 /** Returns the elements of an array, or the integers of a range. */
 export function elementsOf(value: Value, frame: Frame): readonly Value[] {
   if (isList(value)) return value;
-  if (!(value instanceof Interval) || value.isTemporal) throw unsupported("Begin");
+  if (!(value instanceof Interval) || !value.isNumeric()) throw unsupported("Begin");
   const first = Math.trunc(toDouble(value.from)) + (value.closed[0] ? 0 : 1);
   const last = toDouble(roundTo(value.to, 0, "trunc")) - (value.closed[1] || value.to instanceof Decimal ? 0 : 1);
   const count = Math.max(0, Math.floor(last) - first + 1);

@@ -1,8 +1,10 @@
 import { formatPath } from "@mqb/json";
-import { evaluationError } from "../errors.ts";
+import { notADate } from "../dates/create.ts";
+import { evaluationError, isUnreadableValue, unreadableValue } from "../errors.ts";
 import type { Node } from "../syntax/tree.ts";
 import { isNumber, type Value } from "../value.ts";
 import { chainOf } from "./fields.ts";
+import { isTime } from "./lenient.ts";
 import type { Operator } from "./operators.ts";
 
 /** A binary operator and its operand nodes. */
@@ -12,6 +14,8 @@ interface Operands {
   readonly right: Node;
   /** Whether numeric strings were already converted. */
   readonly asNumbers: boolean;
+  /** Whether the operator compares times in any form. */
+  readonly readsTimes?: boolean;
 }
 
 /** Wraps an operator so that type errors name the string operands and suggest a fix, without revealing values. */
@@ -20,9 +24,16 @@ export function withOperandErrors(compute: Operator, operands: Operands): Operat
     try {
       return compute(left, right);
     } catch (error) {
-      throw stringOperandError(operands, left, right) ?? error;
+      if (isUnreadableValue(error)) throw error;
+      throw timeOperandError(operands, left, right) ?? stringOperandError(operands, left, right) ?? error;
     }
   };
+}
+
+/** The error for a time that is compared with a value that is present, but no time. */
+function timeOperandError({ left, right, readsTimes, asNumbers }: Operands, a: Value, b: Value): Error | undefined {
+  if (!readsTimes || asNumbers || a === null || b === null || isTime(a) === isTime(b)) return undefined;
+  return notADate(fieldName(isTime(a) ? right : left));
 }
 
 function stringOperandError({ operator, left, right, asNumbers }: Operands, a: Value, b: Value): Error | undefined {
@@ -34,20 +45,25 @@ function stringOperandError({ operator, left, right, asNumbers }: Operands, a: V
   const areStringsOrNumbers = operands.every(({ value }) => typeof value === "string" || isNumber(value));
   if (stringOperands.length === 0 || !areStringsOrNumbers) return undefined;
   const names = stringOperands.join(" and ");
-  if (asNumbers) return evaluationError(`${names} is a non-numeric string, and ${operator} compares it with a number`);
+  const create = a === "" || b === "" ? evaluationError : unreadableValue;
+  if (asNumbers) return create(`${names} is a non-numeric string, and ${operator} compares it with a number`);
   const converted = operands.map(({ node, value }) =>
     typeof value === "string" ? `number(${nameOf(node)})` : nameOf(node),
   );
   const dates = stringOperands.length === 2 && "<>=".includes(operator[0]!) ? ", or d(…) on both sides for times" : "";
   const predicate = stringOperands.length === 2 ? "are strings" : "is a string";
-  return evaluationError(
+  return create(
     `${names} ${predicate}, and ${operator} takes numbers: write ${converted.join(` ${operator} `)}${dates}`,
   );
 }
 
 /** Returns a name such as `order.amount`, or `…` for a computed operand. */
 function nameOf(node: Node): string {
-  if (node.type === "number") return node.text;
+  return node.type === "number" ? node.text : (fieldName(node) ?? "…");
+}
+
+/** Returns the name of the field that a node reads, such as `order.amount`. */
+export function fieldName(node: Node): string | undefined {
   const chain = chainOf(node);
-  return chain ? formatPath([chain.name, ...chain.path]) : "…";
+  return chain && formatPath([chain.name, ...chain.path]);
 }

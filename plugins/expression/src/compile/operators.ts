@@ -42,15 +42,15 @@ function plus(left: Value, right: Value): Value {
 
 export function order(left: Value, right: Value): number {
   if (isNumber(left) && isNumber(right)) return compare(left, right);
-  if (left instanceof Moment && right instanceof Moment) return left.epoch - right.epoch;
+  if (left instanceof Moment && right instanceof Moment) return left.compare(right);
   throw unsupported("Compare");
 }
 
 function isIn(value: Value, container: Value): boolean {
   if (isList(container)) return container.some((item) => isEqual(item, value));
-  if (container instanceof Interval) {
-    if (container.isTemporal && value instanceof Moment) return container.has(value.epoch);
-    if (!container.isTemporal && isNumber(value)) return container.has(value);
+  if (container instanceof Interval && (container.isNumeric() ? isNumber(value) : value instanceof Moment)) {
+    const [low, high] = [order(value, container.from), order(value, container.to)];
+    return (low > 0 || (low === 0 && container.closed[0])) && (high < 0 || (high === 0 && container.closed[1]));
   }
   if (isObject(container) && typeof value === "string") return container.has(value);
   throw unsupported("In");

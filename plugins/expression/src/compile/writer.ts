@@ -51,11 +51,12 @@ export function fieldWriter(slot: number): Writer {
   };
 }
 
-/** Writes an object with distinct constant keys, in reverse order as in mq-bridge. */
+/** Writes an object with distinct constant keys. */
 export function objectWriter(members: readonly (readonly [key: string, value: Writer])[]): Writer {
-  const parts = members
-    .toReversed()
-    .map(([key, value], at) => ({ label: Buffer.from(`${at > 0 ? "," : ""}${JSON.stringify(key)}:`), value }));
+  const parts = members.map(([key, value], at) => ({
+    label: Buffer.from(`${at > 0 ? "," : ""}${JSON.stringify(key)}:`),
+    value,
+  }));
   return (frame, source, into) => {
     into.byte(OPEN);
     for (let i = 0; i < parts.length; i++) {

@@ -1,6 +1,9 @@
+import { dateOf, dayOfYear as dayOfYearOf, daysOf, isoWeekOf, weekdayOf } from "@mqb/sdk/unstable";
 import { evaluationError } from "../errors.ts";
 
 export type Unit = "second" | "minute" | "hour" | "day" | "week" | "month" | "quarter" | "year";
+
+const DAY_MS = 86_400_000;
 
 const NAMES: Readonly<Record<Unit, readonly string[]>> = {
   second: ["s", "sec", "second", "seconds"],
@@ -17,7 +20,7 @@ export const MILLISECONDS: Readonly<Partial<Record<Unit, number>>> = {
   second: 1000,
   minute: 60_000,
   hour: 3_600_000,
-  day: 86_400_000,
+  day: DAY_MS,
   week: 604_800_000,
 };
 const MONTHS: Partial<Record<Unit, number>> = { quarter: 3, year: 12 };
@@ -42,24 +45,23 @@ export function parseDuration(text: string): readonly { readonly amount: number;
 export function addUnits(wall: number, amount: number, unit: Unit): number {
   const fixed = MILLISECONDS[unit];
   if (fixed !== undefined) return wall + amount * fixed;
-  const months = amount * (MONTHS[unit] ?? 1);
-  const date = new Date(wall);
-  const first = Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + months, 1);
-  return first + (Math.min(date.getUTCDate(), daysInMonth(first)) - 1) * 86_400_000 + (wall - startOf(wall, "day"));
+  const { year, month, day } = dateOf(daysIn(wall));
+  const target = Math.trunc(month + amount * (MONTHS[unit] ?? 1));
+  const lastDay = firstOfMonth(year, target + 1) - DAY_MS;
+  return Math.min(firstOfMonth(year, target) + (day - 1) * DAY_MS, lastDay) + (wall - startOf(wall, "day"));
 }
 
 export function startOf(wall: number, unit: Unit): number {
-  const date = new Date(wall);
-  const [year, month] = [date.getUTCFullYear(), date.getUTCMonth()];
+  const { year, month } = dateOf(daysIn(wall));
   switch (unit) {
     case "year":
-      return Date.UTC(year, 0, 1);
+      return firstOfMonth(year, 1);
     case "quarter":
-      return Date.UTC(year, month - (month % 3), 1);
+      return firstOfMonth(year, month - ((month - 1) % 3));
     case "month":
-      return Date.UTC(year, month, 1);
+      return firstOfMonth(year, month);
     case "week":
-      return startOf(wall, "day") - ((date.getUTCDay() + 6) % 7) * 86_400_000;
+      return startOf(wall, "day") - (weekday(wall) - 1) * DAY_MS;
     default:
       return Math.floor(wall / MILLISECONDS[unit]!) * MILLISECONDS[unit]!;
   }
@@ -82,25 +84,29 @@ export function unitsBetween(from: number, to: number, unit: Unit): number {
 }
 
 export function dayOfYear(wall: number): number {
-  return Math.floor((wall - startOf(wall, "year")) / 86_400_000) + 1;
+  return dayOfYearOf(daysIn(wall));
 }
 
 /** Monday is 1. */
 export function weekday(wall: number): number {
-  return ((new Date(wall).getUTCDay() + 6) % 7) + 1;
+  return weekdayOf(daysIn(wall));
 }
 
 /** The week of ISO 8601. */
 export function isoWeek(wall: number): number {
-  const thursday = startOf(wall, "day") + (4 - weekday(wall)) * 86_400_000;
-  return Math.floor((dayOfYear(thursday) - 1) / 7) + 1;
+  return isoWeekOf(daysIn(wall)).week;
 }
 
 export function isLeapYear(wall: number): boolean {
-  return dayOfYear(Date.UTC(new Date(wall).getUTCFullYear(), 11, 31)) === 366;
+  return !Number.isNaN(daysOf(dateOf(daysIn(wall)).year, 2, 29));
 }
 
-function daysInMonth(first: number): number {
-  const date = new Date(first);
-  return new Date(Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + 1, 0)).getUTCDate();
+function daysIn(wall: number): number {
+  return Math.floor(wall / DAY_MS);
+}
+
+/** @param month January is 1. A month outside 1 to 12 is in another year. */
+function firstOfMonth(year: number, month: number): number {
+  const years = Math.floor((month - 1) / 12);
+  return daysOf(year + years, month - years * 12, 1) * DAY_MS;
 }

@@ -1,4 +1,6 @@
+import { compileDateWriter } from "@mqb/sdk/tables";
 import { evaluationError } from "../errors.ts";
+import { type CallSite, preparedArgument } from "../functions/arguments.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, type Value } from "../value.ts";
 import {
@@ -15,41 +17,48 @@ import {
   unitsBetween,
   weekday,
 } from "./calendar.ts";
-import { createMoment } from "./create.ts";
+import { createMoment, findZone } from "./create.ts";
 import { Moment } from "./moment.ts";
-import { offsetAt } from "./zone.ts";
 
-interface Method {
-  readonly inputs: readonly [number, number];
-  readonly call: (moment: Moment, inputs: readonly Value[]) => Value;
-}
+type MethodCall = (moment: Moment, inputs: readonly Value[]) => Value;
+
+/** Like a `ZenFunction`, with a date before the arguments. */
+type Method = { readonly inputs: readonly [number, number] } & (
+  | { readonly call: MethodCall }
+  | { readonly prepare: (site: CallSite) => MethodCall }
+);
+
+const writeDefaultFormat = compileDateWriter("%Y-%m-%d %H:%M:%S%.f %Z");
 
 const component = (compute: (wall: number) => Value): Method => ({
   inputs: [0, 0],
-  call: (moment) => (Number.isNaN(moment.epoch) ? null : compute(moment.wall)),
+  call: (moment) => (moment.isMissing ? null : compute(moment.wall)),
 });
-const comparison = (compare: (a: number, b: number) => boolean): Method => ({
+const comparison = (holds: (order: number) => boolean): Method => ({
   inputs: [1, 2],
-  call(moment, [other = null, unit]) {
-    const right = createMoment(other);
-    if (unit === undefined) return compare(moment.epoch, right.epoch);
-    const start = parseUnit(expectString(unit));
-    return compare(startOf(moment.wall, start), startOf(right.wall, start));
-  },
+  prepare:
+    ({ names: [name] }) =>
+    (moment, [other = null, unit]) => {
+      const right = createMoment(other, {}, name);
+      const order = moment.compare(right);
+      if (unit === undefined || !Number.isFinite(moment.epoch + right.epoch)) return holds(order);
+      const start = parseUnit(expectString(unit));
+      return holds(startOf(moment.wall, start) - startOf(right.wall, start));
+    },
 });
 const shift = (sign: 1 | -1): Method => ({
   inputs: [1, 2],
-  call(moment, [amount = null, unit]) {
-    if (Number.isNaN(moment.epoch)) return moment;
-    const amounts = isNumber(amount)
-      ? [{ amount: toDouble(amount), unit: parseUnit(expectString(unit ?? null)) }]
-      : parseDuration(expectString(amount));
-    return moment.at(amounts.reduce((wall, term) => addUnits(wall, sign * term.amount, term.unit), moment.wall));
-  },
+  call: (moment, [amount = null, unit]) =>
+    moment.change((wall) => {
+      const amounts = isNumber(amount)
+        ? [{ amount: toDouble(amount), unit: parseUnit(expectString(unit ?? null)) }]
+        : parseDuration(expectString(amount));
+      return amounts.reduce((sum, term) => addUnits(sum, sign * term.amount, term.unit), wall);
+    }),
 });
 const toUnit = (compute: (wall: number, unit: Unit) => number, nanos: number): Method => ({
   inputs: [1, 1],
-  call: (moment, [unit = null]) => moment.at(compute(moment.wall, parseUnit(expectString(unit))), nanos),
+  call: (moment, [unit = null]) => moment.change((wall) => compute(wall, parseUnit(expectString(unit))), nanos),
 });
 
 /** The methods of moments, `d(…).name(…)`. */
@@ -58,25 +67,31 @@ export const METHODS: Readonly<Record<string, Method>> = {
   sub: shift(-1),
   set: {
     inputs: [2, 2],
-    call: (moment, [unit = null, value = null]) => moment.at(setComponent(moment.wall, expectString(unit), value)),
+    call: (moment, [unit = null, value = null]) =>
+      moment.change((wall) => setComponent(wall, expectString(unit), value)),
   },
   startOf: toUnit(startOf, 0),
   endOf: toUnit((wall, unit) => endOf(wall, unit) + 999, 999_999),
   diff: { inputs: [1, 2], call: difference },
   format: {
     inputs: [0, 1],
-    call: (moment, [pattern]) =>
-      moment.format(pattern === undefined ? "%Y-%m-%d %H:%M:%S%.f %Z" : expectString(pattern)),
+    prepare(site) {
+      const writerOf = preparedArgument(site, 0, compileDateWriter);
+      return (moment, inputs) => moment.format(inputs.length === 0 ? writeDefaultFormat : writerOf(inputs));
+    },
   },
   tz: {
     inputs: [1, 1],
-    call: (moment, [zone = null]) => new Moment(moment.epoch, validateZone(expectString(zone)), moment.nanos),
+    prepare(site) {
+      const zoneOf = preparedArgument(site, 0, findZone);
+      return (moment, inputs) => moment.inZone(zoneOf(inputs));
+    },
   },
-  isSame: comparison((a, b) => a === b),
-  isBefore: comparison((a, b) => a < b),
-  isAfter: comparison((a, b) => a > b),
-  isSameOrBefore: comparison((a, b) => a <= b),
-  isSameOrAfter: comparison((a, b) => a >= b),
+  isSame: comparison((order) => order === 0),
+  isBefore: comparison((order) => order < 0),
+  isAfter: comparison((order) => order > 0),
+  isSameOrBefore: comparison((order) => order <= 0),
+  isSameOrAfter: comparison((order) => order >= 0),
   second: component((wall) => new Date(wall).getUTCSeconds()),
   minute: component((wall) => new Date(wall).getUTCMinutes()),
   hour: component((wall) => new Date(wall).getUTCHours()),
@@ -88,9 +103,9 @@ export const METHODS: Readonly<Record<string, Method>> = {
   quarter: component((wall) => Math.floor(new Date(wall).getUTCMonth() / 3) + 1),
   year: component((wall) => new Date(wall).getUTCFullYear()),
   isLeapYear: component(isLeapYear),
-  timestamp: { inputs: [0, 0], call: (moment) => (Number.isNaN(moment.epoch) ? null : moment.epoch) },
-  offsetName: { inputs: [0, 0], call: (moment) => moment.zone },
-  isValid: { inputs: [0, 0], call: (moment) => !Number.isNaN(moment.epoch) },
+  timestamp: { inputs: [0, 0], call: (moment) => (moment.isMissing ? null : moment.finiteEpoch) },
+  offsetName: { inputs: [0, 0], call: (moment) => (moment.isMissing ? null : moment.zoneName) },
+  isValid: { inputs: [0, 0], call: (moment) => moment.isValid },
   isToday: onDay(0),
   isYesterday: onDay(-1),
   isTomorrow: onDay(1),
@@ -99,9 +114,9 @@ export const METHODS: Readonly<Record<string, Method>> = {
 /** The difference in milliseconds or complete units. */
 function difference(moment: Moment, [other = null, unit]: readonly Value[]): Value {
   const right = createMoment(other);
-  if (Number.isNaN(moment.epoch) || Number.isNaN(right.epoch)) return null;
+  if (Number.isNaN(moment.compare(right))) return null;
   return unit === undefined
-    ? moment.epoch - right.epoch
+    ? moment.finiteEpoch - right.finiteEpoch
     : unitsBetween(right.wall, moment.wall, parseUnit(expectString(unit)));
 }
 
@@ -126,18 +141,9 @@ function onDay(days: number): Method {
   return {
     inputs: [0, 0],
     call: (moment) =>
-      startOf(moment.wall, "day") ===
-      startOf(Date.now() + offsetAt(Date.now(), moment.zone), "day") + days * 86_400_000,
+      Number.isFinite(moment.epoch) &&
+      startOf(moment.wall, "day") === startOf(new Moment(Date.now(), 0, moment.style).wall, "day") + days * 86_400_000,
   };
-}
-
-export function validateZone(zone: string): string {
-  try {
-    offsetAt(0, zone);
-    return zone;
-  } catch {
-    throw evaluationError("unknown time zone");
-  }
 }
 
 function expectString(value: Value): string {

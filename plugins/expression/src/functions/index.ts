@@ -1,5 +1,7 @@
 import type { ZenFunction } from "./arguments.ts";
 import { COLLECTIONS } from "./collections.ts";
+import { DATES } from "./dates.ts";
+import { JSON_TEXT } from "./json.ts";
 import { NUMBERS } from "./numbers.ts";
 import { STRINGS } from "./strings.ts";
 import { TIMES } from "./times.ts";
@@ -11,5 +13,7 @@ export const FUNCTIONS: Readonly<Record<string, ZenFunction>> = {
   ...NUMBERS,
   ...TYPES,
   ...COLLECTIONS,
+  ...JSON_TEXT,
   ...TIMES,
+  ...DATES,
 };

@@ -41,7 +41,7 @@ export const NUMBERS: Readonly<Record<string, ZenFunction>> = {
 function extreme(inputs: readonly Value[], sign: number): Value {
   const items = listAt(inputs, 0);
   if (items.length > 0 && items.every((item) => item instanceof Moment)) {
-    return items.reduce((best, item) => ((item.epoch - best.epoch) * sign > 0 ? item : best));
+    return items.reduce((best, item) => (item.compare(best) * sign > 0 || best.isMissing ? item : best));
   }
   return nonEmpty(numbersAt(inputs, 0)).reduce((best, item) => (compare(item, best) * sign > 0 ? item : best));
 }

@@ -1,7 +1,8 @@
 import { RE2JS, RE2JSSyntaxException } from "re2js";
 import { evaluationError } from "../errors.ts";
 import { isEqual, isList, typeName, type Value } from "../value.ts";
-import { type Steps, stringAt, type ZenFunction } from "./arguments.ts";
+import { listAt, preparedArgument, type Steps, stringAt, type ZenFunction } from "./arguments.ts";
+import { toText } from "./types.ts";
 
 const unary = (compute: (text: string) => Value): ZenFunction => ({
   inputs: [1, 1],
@@ -19,12 +20,32 @@ export const STRINGS: Readonly<Record<string, ZenFunction>> = {
   startsWith: binary((text, start) => text.startsWith(start)),
   endsWith: binary((text, end) => text.endsWith(end)),
   split: binary((text, separator) => (separator === "" ? ["", ...text, ""] : text.split(separator))),
+  join: { inputs: [1, 2], call: join },
+  replace: { inputs: [3, 3], call: replace },
   matches: withPattern((text, pattern) => pattern.matcher(text).find()),
   extract: withPattern(extract),
   contains: { inputs: [2, 2], call: ([target, part]) => contains(target ?? null, part ?? null) },
   fuzzyMatch: { inputs: [2, 2], call: fuzzyMatch },
   len: { inputs: [1, 1], call: ([target]) => length(target ?? null) },
 };
+
+/** Omits null items, as SQL's `concat_ws` does. */
+function join(inputs: readonly Value[], steps: Steps): string {
+  const items = listAt(inputs, 0).filter((item) => item !== null);
+  return joinWithin(items.map(toText), inputs.length > 1 ? stringAt(inputs, 1) : ",", steps);
+}
+
+/** Replaces every occurrence. Both strings are plain text, not patterns. */
+function replace(inputs: readonly Value[], steps: Steps): string {
+  const [text, part, replacement] = [stringAt(inputs, 0), stringAt(inputs, 1), stringAt(inputs, 2)];
+  return part === "" ? text : joinWithin(text.split(part), replacement, steps);
+}
+
+/** Counts the steps first, because a payload could supply both many parts and a long separator. */
+function joinWithin(parts: readonly string[], separator: string, steps: Steps): string {
+  steps.stepText(parts.reduce((sum, part) => sum + part.length + separator.length, 0));
+  return parts.join(separator);
+}
 
 function length(target: Value): number {
   if (typeof target === "string") return Buffer.byteLength(target);
@@ -54,11 +75,9 @@ function extract(text: string, pattern: RE2JS): Value {
 function withPattern(compute: (text: string, pattern: RE2JS) => Value): ZenFunction {
   return {
     inputs: [2, 2],
-    call: (inputs) => compute(stringAt(inputs, 0), compilePattern(stringAt(inputs, 1))),
-    prepare([, constant]) {
-      if (typeof constant !== "string") return this.call;
-      const pattern = compilePattern(constant);
-      return (inputs) => compute(stringAt(inputs, 0), pattern);
+    prepare(site) {
+      const patternOf = preparedArgument(site, 1, compilePattern);
+      return (inputs) => compute(stringAt(inputs, 0), patternOf(inputs));
     },
   };
 }

@@ -1,9 +1,8 @@
+import { compileDateWriter } from "@mqb/sdk/tables";
 import { dayOfYear, endOf, isoWeek, parseDuration, parseUnit, startOf, type Unit, weekday } from "../dates/calendar.ts";
-import { createMoment } from "../dates/create.ts";
-import { dayName, monthName, strftime } from "../dates/format.ts";
-import { validateZone } from "../dates/methods.ts";
-import { parseTime, parseTimeOfDay } from "../dates/parse.ts";
-import { UTC } from "../dates/zone.ts";
+import { END_OF_TIME_MS, notADate, readMoment } from "../dates/create.ts";
+import { Moment } from "../dates/moment.ts";
+import { readTimeOfDay } from "../dates/time-of-day.ts";
 import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
 import { isNumber, typeName, type Value } from "../value.ts";
@@ -23,17 +22,33 @@ const SECONDS: Readonly<Record<Unit, number>> = {
 
 const fromTime = (compute: (wall: number) => Value): ZenFunction => ({
   inputs: [1, 1],
-  call: ([value = null]) => compute(secondsOf(value) * 1000),
+  prepare:
+    ({ names: [name] }) =>
+    ([value = null]) =>
+      compute(secondsOf(value, name) * 1000),
 });
+const formatted = (format: string): ZenFunction => {
+  const write = compileDateWriter(format);
+  return fromTime((wall) => new Moment(wall).format(write));
+};
 const boundary = (compute: (wall: number, unit: Unit) => number): ZenFunction => ({
   inputs: [2, 2],
-  call: (inputs) => compute(secondsOf(inputs[0] ?? null) * 1000, boundaryUnit(stringAt(inputs, 1))) / 1000,
+  prepare:
+    ({ names: [name] }) =>
+    (inputs) =>
+      compute(secondsOf(inputs[0] ?? null, name) * 1000, boundaryUnit(stringAt(inputs, 1))) / 1000,
 });
 
 /** Functions on Unix seconds in UTC. Each also accepts a date string. */
 export const TIMES: Readonly<Record<string, ZenFunction>> = {
   date: fromTime((wall) => wall / 1000),
-  time: { inputs: [1, 1], call: ([value = null]) => timeOfDay(value) },
+  time: {
+    inputs: [1, 1],
+    prepare:
+      ({ names: [name] }) =>
+      ([value = null]) =>
+        timeOfDay(value, name),
+  },
   duration: { inputs: [1, 1], call: ([value = null]) => duration(value) },
   year: fromTime((wall) => new Date(wall).getUTCFullYear()),
   dayOfWeek: fromTime(weekday),
@@ -41,35 +56,28 @@ export const TIMES: Readonly<Record<string, ZenFunction>> = {
   dayOfYear: fromTime(dayOfYear),
   weekOfYear: fromTime(isoWeek),
   monthOfYear: fromTime((wall) => new Date(wall).getUTCMonth() + 1),
-  monthString: fromTime((wall) => monthName(new Date(wall).getUTCMonth() + 1)),
-  weekdayString: fromTime((wall) => dayName(weekday(wall))),
-  dateString: fromTime((wall) => strftime("%Y-%m-%d %H:%M:%S", wall, 0, UTC)),
+  monthString: formatted("%b"),
+  weekdayString: formatted("%a"),
+  dateString: formatted("%Y-%m-%d %H:%M:%S"),
   startOf: boundary(startOf),
   endOf: boundary(endOf),
-  d: {
-    inputs: [0, 2],
-    call: (inputs) => {
-      const zone = inputs.length > 1 ? validateZone(stringAt(inputs, 1)) : UTC;
-      return createMoment(inputs.length === 0 ? Date.now() : inputs[0]!, zone);
-    },
-  },
 };
 
-/** mq-bridge accepts `"2024-03-15 10:20"` in `d(…)` but not in `date(…)`. */
-const WITHOUT_SECONDS = /[T ]\d{1,2}:\d{2}(?!:)/;
+/** @param name The field that has the value, for the error. */
+function secondsOf(value: Value, name: string | undefined): number {
+  if (isNumber(value) && Math.abs(toDouble(value)) * 1000 < END_OF_TIME_MS) return Math.trunc(toDouble(value));
 
-function secondsOf(value: Value): number {
-  if (isNumber(value)) return Math.trunc(toDouble(value));
-  if (typeof value !== "string") throw evaluationError(`date: a ${typeName(value)} is not a date`);
-  const time = parseTime(value);
-  if (!time || WITHOUT_SECONDS.test(value)) throw evaluationError("date: not a date and time");
-  return Math.floor((time.wall - (time.offset ?? 0)) / 1000);
+  const moment = readMoment(value);
+  if (moment && !moment.isMissing) return Math.floor(moment.finiteEpoch / 1000);
+  if (moment || value === null || value === "") throw evaluationError("date: the value is null or empty");
+  throw notADate(name);
 }
 
-function timeOfDay(value: Value): Value {
+function timeOfDay(value: Value, name: string | undefined): Value {
   if (isNumber(value)) return Math.trunc(toDouble(value));
-  const seconds = typeof value === "string" ? parseTimeOfDay(value) : undefined;
-  return seconds ?? ((secondsOf(value) % 86_400) + 86_400) % 86_400;
+  const nanoseconds = typeof value === "string" ? readTimeOfDay(value) : undefined;
+  if (nanoseconds !== undefined) return Math.floor(nanoseconds / 1e9);
+  return ((secondsOf(value, name) % 86_400) + 86_400) % 86_400;
 }
 
 function duration(value: Value): Value {

@@ -1,5 +1,5 @@
 import { Moment } from "../dates/moment.ts";
-import { evaluationError } from "../errors.ts";
+import { evaluationError, unreadableValue } from "../errors.ts";
 import { numberFromText, numberText } from "../number/text.ts";
 import { isList, isNumber, isObject, typeName, type Value } from "../value.ts";
 import type { ZenFunction } from "./arguments.ts";
@@ -27,7 +27,7 @@ function toNumber(value: Value): Value {
   if (typeof value === "boolean") return value ? 1 : 0;
   if (typeof value !== "string") throw evaluationError(`number: a ${typeName(value)} cannot be a number`);
   const number = numberFromText(value);
-  if (number === undefined) throw evaluationError("number: invalid number");
+  if (number === undefined) throw (value === "" ? evaluationError : unreadableValue)("number: invalid number");
   return number;
 }
 
@@ -44,7 +44,7 @@ function toBool(value: Value): boolean {
   if (typeof value === "boolean") return value;
   if (isNumber(value)) return value !== 0;
   if (typeof value === "string") return value === "" || value.trim() === "true";
-  return true;
+  return !(value instanceof Moment && value.isMissing);
 }
 
 function keys(value: Value): Value {
