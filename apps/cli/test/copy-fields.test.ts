@@ -47,6 +47,8 @@ describe("a field that no message has", () => {
 
 it.each([
   ["in.jsonl", "out.csv", ["--fields", "user.name,id"], "user.name,id\nAda,1\n"],
+  ["in.jsonl|transform?expression={id: id, zip: 1, city: 2}", "out.csv", [], "id,zip,city\n1,1,2\n"],
+  ["in.jsonl|transform?mapping.z=line1&mapping.id=id&mapping.a=amount", "out.csv", [], "z,id,a\na,1,5\n"],
   ["in.jsonl|edit?rename.amount=a,b", "out.jsonl", ["--fields", '["a,b"], id'], '{"a,b":5,"id":1}\n'],
   ["in.jsonl", "out.jsonl", ["--fields", "line2,user.city"], '{"line2":null,"user":{"city":"X"}}\n'],
   ["in.jsonl", "out.csv|edit?rename.amount=total", ["--fields", "total,id"], "total,id\n5,1\n"],

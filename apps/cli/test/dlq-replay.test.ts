@@ -119,6 +119,12 @@ const CASES: readonly Case[] = [
     expected: [{ card: HASHED }],
   },
   {
+    name: "a step after a mapping whose order of fields has changed",
+    before: { steps: [{ transform: { mapping: { q: "q", id: "id" }, sort_fields: true } }, BROKEN] },
+    after: { steps: [{ transform: { mapping: { q: "q", id: "id" } } }, FIXED] },
+    expected: [{ id: 2, q: "three", t: 6 }],
+  },
+  {
     name: "a step before a split",
     input: { ...ORDER, items: [{ n: 1, card: "a" }, { n: 2 }] },
     before: { steps: [BROKEN, { split: { path: "items" } }, REMOVE] },

@@ -47,6 +47,10 @@ export const transformSchema = z
           "Builds a new document. Maps each output field (dots create nested objects) to a payload path or a rule. Runs first.",
         examples: [{ firstName: "$.first_name", "address.city": { path: "$.city", default: "unknown" } }],
       }),
+    sort_fields: z.boolean().optional().meta({
+      description:
+        "Sort the fields of `mapping` by name, as mq-bridge does, instead of keeping their written order. Default: false in a copy or a short route, otherwise true.",
+    }),
     lenient: lenientField,
     expression: z
       .string()
@@ -81,6 +85,8 @@ export const transformSchema = z
         "Action for a message that cannot be transformed: `reject` fails it, so that a dlq on the output receives it or the route's `on_error` applies; `pass_through` forwards it unchanged, with the reason in the metadata key `mqb.transform_error`",
     }),
   })
+  // A dead letter stores a hash of the enumerable options of each step that it has passed. The order of fields must not prevent its replay.
+  .overwrite((settings) => Object.defineProperty(settings, "sort_fields", { enumerable: false }))
   .meta({
     "x-mqb-order": NEEDS_JSON,
   });

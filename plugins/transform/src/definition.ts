@@ -39,14 +39,15 @@ export const transform = defineMiddleware({
         command: "mqb copy orders.jsonl 'totals.jsonl|transform?expression={id: id, total: price * quantity}'",
       },
       {
-        description: "Rewrite a DD.MM.YYYY date and keep the other fields",
-        command: `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: day[6:9] + "-" + day[3:4] + "-" + day[0:1]}])'`,
+        description: "Read a DD.MM.YYYY date and keep the other fields",
+        command: `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: parseDate(day, "DD.MM.YYYY").format("YYYY-MM-DD")}])'`,
       },
     ],
     copy(written, { movesRecords, route }) {
       const { mapping, expression } = Object(written) as Record<string, unknown>;
       const buildsRecord = mapping != null || (typeof expression === "string" && !expression.includes("$root"));
-      if (!buildsRecord || !movesRecords || route !== undefined) return written;
+      if (!buildsRecord || !movesRecords || route !== undefined)
+        return mapping == null ? written : { sort_fields: false, ...(written as object) };
 
       throw invalidConfig(
         "transform",
@@ -91,7 +92,7 @@ async function open(
   const { mapping, expression, on_error } = settings;
   const schema = await loadSchema(settings, context);
   const createStages = (): Stages => ({
-    mapping: mapping && Object.keys(mapping).length > 0 ? compileMapping(mapping) : undefined,
+    mapping: mapping && Object.keys(mapping).length > 0 ? compileMapping(mapping, settings.sort_fields) : undefined,
     expression:
       expression == null ? undefined : new ExpressionStage(expression, expressionsOf(context), settings.lenient),
     schema: schema && new SchemaStage(schema.node, optionsOf(settings)),
@@ -125,7 +126,7 @@ async function describe(table: TableDescription, settings: TransformSettings, co
   const maps = mapping && Object.keys(mapping).length > 0;
   const passesInvalid = settings.on_error === "pass_through";
   if (expression != null || (maps && passesInvalid)) return undefined;
-  const mapped = maps ? compileMapping(mapping).describe(table) : table;
+  const mapped = maps ? compileMapping(mapping, settings.sort_fields).describe(table) : table;
   if (schema == null && file == null) return mapped;
   const source = schema == null ? await readSchema(file!, context) : toJsonValue(schema);
   return describeChecked(mapped, compileSchema(source, optionsOf(settings)).node, passesInvalid);

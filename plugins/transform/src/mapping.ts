@@ -54,9 +54,13 @@ const CLOSE = 0x7d;
 const NO_RULE = -1;
 const KINDS = ["", "null", "boolean", "boolean", "number", "string", "object", "array"];
 
-/** @throws A `config` error for the first invalid rule. */
-export function compileMapping(mapping: Readonly<Record<string, MappingRule>>): Mapping {
-  return new Mapping(Object.entries(mapping).map(([key, rule]) => compileRule(key, rule)));
+/**
+ * @param sortsFields Whether the output has its fields by name, and not in the order of the rules.
+ * @throws A `config` error for the first invalid rule.
+ */
+export function compileMapping(mapping: Readonly<Record<string, MappingRule>>, sortsFields = true): Mapping {
+  const rules = Object.entries(mapping).map(([key, rule]) => compileRule(key, rule));
+  return new Mapping(rules, sortsFields);
 }
 
 /** Checks one rule of a mapping. Throws a `config` error. */
@@ -79,16 +83,19 @@ export class Mapping {
   /** Whether an absent input field leaves each output field either absent or unaffected. */
   readonly keepsAbsence: boolean;
   private readonly rules: readonly Rule[];
+  private readonly sortsFields: boolean;
   /** The top-level copies of each input field, with the one of the same name first. */
   private readonly copies = new Map<string, string[]>();
   private readonly requiredRules: readonly number[];
   private readonly located: BatchFields;
-  private readonly outputFields: readonly OutputField[];
+  private readonly outputFields: OutputField[];
 
-  constructor(rules: readonly Rule[]) {
+  constructor(rules: readonly Rule[], sortsFields: boolean) {
     this.rules = rules;
+    this.sortsFields = sortsFields;
     this.located = compileBatchFields(rules.map(({ steps }) => steps));
     this.outputFields = buildOutputFields(rules);
+    if (sortsFields) sortOutputFields(this.outputFields);
     this.requiredRules = [...rules.keys()].filter(
       (index) => rules[index]!.required && rules[index]!.default === undefined,
     );
@@ -132,11 +139,12 @@ export class Mapping {
   }
 
   describe(table: TableDescription): TableDescription {
-    return describeCopies(
-      table,
-      this.copiesOf,
-      this.rules.map(({ parts }) => parts[0]!),
-    );
+    const written = [...new Set(this.rules.map(({ parts }) => parts[0]!))];
+    const described = describeCopies(table, this.copiesOf, written);
+    if (this.sortsFields) return described;
+
+    const columns = described.columns.toSorted((a, b) => written.indexOf(a.name) - written.indexOf(b.name));
+    return { ...described, columns, fields: written };
   }
 
   /** Selects the batch for `apply`. */
@@ -257,7 +265,6 @@ function buildOutputFields(rules: readonly Rule[]): OutputField[] {
     }
     outputField!.rule = index;
   }
-  sortOutputFields(roots);
   return roots;
 }
 
