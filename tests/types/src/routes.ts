@@ -1,6 +1,8 @@
 /** Each reader runs once. Its messages and its description are then replayed into every target. */
+import aggregate from "@mqb/aggregate";
 import clickhouse from "@mqb/clickhouse";
 import { createBridge, createRegistry } from "@mqb/core";
+import expression from "@mqb/expression";
 import file from "@mqb/file";
 import mongodb from "@mqb/mongodb";
 import mysql from "@mqb/mysql";
@@ -11,6 +13,10 @@ import type { TableDescription } from "@mqb/sdk/tables";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
 import { type FakeEndpoint, fakePlugin, recordingLogger } from "@mqb/testkit";
+import transform from "@mqb/transform";
+
+const CONNECTORS = [file, postgres, mysql, sqlite, clickhouse, mongodb];
+const STEPS = [standard, expression, transform, aggregate];
 
 export interface Recording {
   readonly messages: readonly Message[];
@@ -21,7 +27,7 @@ export interface Recording {
 
 /** Runs a route to the end of its input. Throws if it fails. */
 export async function drain(config: object, fakes: Record<string, FakeEndpoint> = {}): Promise<void> {
-  const registry = createRegistry([standard, file, postgres, mysql, sqlite, clickhouse, mongodb, fakePlugin(fakes)]);
+  const registry = createRegistry([...CONNECTORS, ...STEPS, fakePlugin(fakes)]);
   const bridge = createBridge({ registry, log: recordingLogger() });
   try {
     const route = bridge.route("matrix", { ...config, exit_on_empty: true, startup_timeout_ms: 60_000 });
@@ -55,8 +61,16 @@ export async function record(input: object): Promise<Recording> {
   return recording;
 }
 
-/** Writes the messages, and returns the error of each rejected one by its `id`. */
-export async function replay(recording: Recording, output: object): Promise<Map<number, string>> {
+/**
+ * Writes the messages, and returns the error of each rejected one by its `id`.
+ * @param delivered Receives the messages of the output `{ deliver: {} }`.
+ */
+export async function replay(
+  recording: Recording,
+  output: object,
+  steps: readonly object[] = [],
+  delivered: Message[] = [],
+): Promise<Map<number, string>> {
   const pending = [...recording.messages];
   const consumer: Consumer = {
     async receive(max) {
@@ -72,12 +86,16 @@ export async function replay(recording: Recording, output: object): Promise<Map<
       input: { replay: {} },
       output: {
         ...(recording.changes ? applyingChanges(output) : output),
-        middlewares: [{ dlq: { endpoint: { collect: {} } } }],
+        middlewares: [...steps, { dlq: { endpoint: { collect: {} } } }],
       },
       batch_size: 1000,
       concurrency: 1,
     },
-    { replay: { consumer, input: { changes: recording.changes } }, collect: { publisher: collector(rejected) } },
+    {
+      replay: { consumer, input: { changes: recording.changes } },
+      collect: { publisher: collector(rejected) },
+      deliver: { publisher: collector(delivered) },
+    },
   );
   return new Map(rejected.map((message) => [idOf(message), message.metadata.get(DEAD_LETTER.error)!]));
 }

@@ -208,7 +208,8 @@ function canonicalNumber(text: string): string {
   return `${sign === "-" ? "-" : ""}${significant}e${whole.length - digits.length + Number(exponent)}`;
 }
 
-function canonicalTimestamp(text: string): string {
+/** Returns the minute in UTC, a space and the seconds. A value such as `infinity` stays as it is. */
+export function canonicalTimestamp(text: string): string {
   const match = TIMESTAMP.exec(text);
   if (!match) return text.toLowerCase();
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = match.slice(1, 7).map((n) => Number(n ?? 0));

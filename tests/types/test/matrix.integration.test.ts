@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { faultsOf, Matrix } from "../src/matrix.ts";
 import { exampleLine, readPage } from "../src/pages.ts";
 import { drain, replay } from "../src/routes.ts";
+import { stepFaultsOf } from "../src/steps.ts";
 import type { Column, Database, System } from "../src/system.ts";
 import { mariadb } from "../src/systems/mysql.ts";
 import { postgres } from "../src/systems/postgres.ts";
@@ -27,6 +28,13 @@ describe.each(SYSTEMS)("a scan of %s", (_, system) => {
     const created = await matrix.intoCreated(source, sink, source.rows);
     const prepared = await matrix.intoPrepared(source, sink, TARGETS.get(sink));
     expect(faultsOf([...created, ...prepared])).toEqual([]);
+  });
+
+  it("emits values that a filter, edit and aggregate understand", async () => {
+    const source = await matrix.source(system, ["scan"]);
+    const { faults, checked } = await stepFaultsOf(source);
+    expect(faults).toEqual([]);
+    expect(checked).toBeGreaterThanOrEqual(source.rows.length * 3);
   });
 
   it("emits the JSON that docs/types shows", async () => {

@@ -4,6 +4,7 @@ import { TempDir } from "@mqb/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Cell, faultsOf, Matrix } from "../src/matrix.ts";
 import { pageOf, readPage, writePage } from "../src/pages.ts";
+import { stepFaultsOf } from "../src/steps.ts";
 import { clickhouse } from "../src/systems/clickhouse.ts";
 import { mongodb } from "../src/systems/mongodb.ts";
 import { mariadb, mysql } from "../src/systems/mysql.ts";
@@ -20,7 +21,7 @@ const DOCUMENTED = [postgres, mariadb, sqlite, clickhouse, parquet(python), mong
 const SYSTEMS = [...DOCUMENTED, mysql].map((system) => [system.name, system] as const);
 
 const matrix = await Matrix.open();
-const totals = { cells: 0, rejected: 0 };
+const totals = { cells: 0, rejected: 0, steps: 0 };
 
 function expectNoFaults(cells: readonly Cell[]): void {
   for (const { readers, isRejected } of cells) {
@@ -37,7 +38,9 @@ beforeAll(async () => {
 }, 600_000);
 
 afterAll(async () => {
-  process.stdout.write(`type matrix: ${totals.cells} cells, of which ${totals.rejected} are rejections\n`);
+  process.stdout.write(
+    `type matrix: ${totals.cells} cells, of which ${totals.rejected} are rejections; ${totals.steps} checks of steps\n`,
+  );
   await matrix[Symbol.asyncDispose]();
   await dir[Symbol.asyncDispose]();
 });
@@ -45,6 +48,12 @@ afterAll(async () => {
 describe.each(SYSTEMS)("from %s", (_, system) => {
   const examples: Cell[] = [];
   const all: Cell[] = [];
+
+  it("through a filter, edit and aggregate", async () => {
+    const { faults, checked } = await stepFaultsOf(await matrix.source(system));
+    totals.steps += checked;
+    expect(faults.join("\n")).toBe("");
+  });
 
   it.each(SYSTEMS)("into columns that mqb creates in %s", async (_, sink) => {
     const source = await matrix.source(system);
