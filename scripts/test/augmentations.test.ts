@@ -28,7 +28,7 @@ function namesIn(text: string, pattern: RegExp): string[] {
 // TypeScript copies an interface for each module through which it is augmented, and the order of the imports decides
 // which copy a program sees. The members of the other copies disappear without an error.
 it("each interface is augmented through one module, and those of core through @mqb/core/plugin", () => {
-  const contract = sourcesOf("packages/core").filter(({ file }) => /\/(contract|message)\//.test(file));
+  const contract = sourcesOf("packages/core").filter(({ file }) => /\/(contract|message|errors|util)\//.test(file));
   const coreInterfaces = contract.flatMap(({ text }) => namesIn(text, /^export interface (\w+)/gm));
   const moduleOf = new Map(coreInterfaces.map((name) => [name, CORE_PLUGIN]));
   const augmented = new Set<string>();

@@ -1,17 +1,17 @@
 /** The API for authors of endpoints, middlewares and state stores. */
 
 export { nearest } from "./config/nearest.ts";
-export { isMap } from "./contract/value-type.ts";
+export { isMap } from "./util/value-type.ts";
 export * from "./contract/abort.ts";
 export type * from "./contract/backlog.ts";
 export * from "./contract/backoff.ts";
 export * from "./contract/bisect.ts";
 export * from "./contract/capabilities.ts";
-export * from "./contract/clock.ts";
+export * from "./util/clock.ts";
 export * from "./contract/config-types.ts";
 export * from "./contract/context.ts";
 export * from "./contract/definition.ts";
-export type * from "./contract/diagnostic.ts";
+export type { Diagnostic } from "./errors/diagnostic.ts";
 export * from "./contract/disposition.ts";
 export * from "./contract/effects.ts";
 export * from "./contract/end-of-input.ts";
@@ -25,24 +25,20 @@ export * from "./contract/log.ts";
 export type * from "./contract/maybe-promise.ts";
 export type * from "./contract/ownership.ts";
 export * from "./contract/plugin.ts";
-export * from "./contract/position.ts";
+export * from "./message/position.ts";
+export * from "./contract/position-link.ts";
 export type * from "./contract/schedule.ts";
 export * from "./contract/schema.ts";
-export * from "./contract/secrets.ts";
+export * from "./util/secrets.ts";
 export * from "./contract/session.ts";
 export * from "./contract/slow-step.ts";
 export * from "./contract/store.ts";
 export * from "./contract/table.ts";
 export * from "./contract/uri.ts";
-export * from "./contract/util.ts";
+export * from "./util/parse.ts";
 export * from "./errors/mqb-error.ts";
-export {
-  decodeErrorReply,
-  ERROR_REPLIES,
-  type ErrorReply,
-  encodeErrorReply,
-  ReplyError,
-} from "./errors/reply-error.ts";
+export { ERROR_REPLIES, type ErrorReply, ReplyError } from "./errors/reply-error.ts";
+export { decodeErrorReply, encodeErrorReply } from "./message/error-reply.ts";
 export * from "./errors/table.ts";
 export { batchOf, EMPTY_BATCH, inheritPositions, type MessageBatch, type Slab } from "./message/batch.ts";
 export type { Body } from "./message/body.ts";

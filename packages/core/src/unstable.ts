@@ -15,7 +15,7 @@
  * @module
  */
 
-import "./contract/unstable-context.ts";
+import "./route/unstable-context.ts";
 import "./contract/unstable-members.ts";
 
 export type * from "./contract/failures.ts";
@@ -26,20 +26,16 @@ export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
-export { Problems } from "./contract/problem.ts";
+export { Problems } from "./config/problems.ts";
 export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
 export { letterFilePath, ROUTE_PREFIX, routeFolder, routePositionName } from "./config/route-folder.ts";
 export { isShortRoute } from "./config/short-form.ts";
-export { isWebhookSignature } from "./contract/webhook-signatures.ts";
-export { classify, isUnfinished } from "./errors/classify.ts";
+export { isWebhookSignature } from "./util/webhook-signatures.ts";
+export { classify } from "./errors/classify.ts";
+export { isUnfinished } from "./route/open/ordering.ts";
 export { coreErrors } from "./errors/errors.ts";
-export {
-  ERROR_REPLY_KEY,
-  findReceivedError,
-  isForRequester,
-  parseErrorReply,
-  receivedError,
-} from "./errors/reply-error.ts";
+export { findReceivedError, isForRequester, receivedError } from "./errors/reply-error.ts";
+export { ERROR_REPLY_KEY, parseErrorReply } from "./message/error-reply.ts";
 export { markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";

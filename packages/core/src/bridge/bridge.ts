@@ -1,11 +1,11 @@
 import type { CheckedRoute, RoutePlan } from "../config/check-route.ts";
-import type { Problem } from "../contract/problem.ts";
+import type { Problem } from "../errors/diagnostic.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "../config/resolve.ts";
 import { checkEitherForm } from "../config/short-form.ts";
 import { endpointWarnings } from "../config/warnings.ts";
 import { AbortScope } from "../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../contract/backlog.ts";
-import { type Clock, systemClock } from "../contract/clock.ts";
+import { type Clock, systemClock } from "../util/clock.ts";
 import type { RouteArgument } from "../contract/config-types.ts";
 import type { Side, TableContext } from "../contract/context.ts";
 import type { References } from "../contract/definition.ts";

@@ -2,8 +2,8 @@ import type { InputCapabilities, OutputCapabilities } from "../contract/capabili
 import type { MessageEffects, MessagePart } from "../contract/effects.ts";
 import { CHANGE_PREFIX } from "../message/origin.ts";
 import { metadataKeyOf, nestedIn } from "./message-flow.ts";
-import type { Path } from "../contract/path.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Path } from "../util/path.ts";
+import type { Problems } from "./problems.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 
 const CODE = "MQB_CONFIG_CHANGES";

@@ -1,4 +1,4 @@
-import type { Problems } from "../contract/problem.ts";
+import type { Problems } from "./problems.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 import { withDescendants } from "./stored-positions.ts";
 

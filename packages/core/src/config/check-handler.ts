@@ -3,9 +3,9 @@ import { describeError } from "../errors/mqb-error.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { suggest } from "./nearest.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Problems } from "./problems.ts";
 import { MAX_TIMER } from "./route-options.ts";
-import { isMap, typeName } from "../contract/value-type.ts";
+import { isMap, typeName } from "../util/value-type.ts";
 
 /** Returns the key of a message, or `undefined` if it is independent of all others. */
 type KeyReader = (batch: MessageBatch, index: number) => string | undefined;

@@ -1,6 +1,6 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { ReachedSink } from "./guarantee.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Problems } from "./problems.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 import { withDescendants } from "./stored-positions.ts";
 

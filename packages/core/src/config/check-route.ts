@@ -17,7 +17,8 @@ import { inferGuarantee, type InferredGuarantee, isWeaker, type ReachedSink } fr
 import { followMessages, HANDLER_REMEDY, type Stage } from "./message-flow.ts";
 import { checkKeyReferences, checkMetadataReferences, referencesSourceMetadata } from "./metadata-references.ts";
 import { inferOrder, type RouteOrder } from "./order.ts";
-import { type Problem, Problems } from "../contract/problem.ts";
+import { Problems } from "./problems.ts";
+import type { Problem } from "../errors/diagnostic.ts";
 import {
   type ResolvedEndpoint,
   type ResolvedInput,
@@ -27,7 +28,7 @@ import {
 } from "./resolve.ts";
 import { readRouteOptions, type RouteOptions } from "./route-options.ts";
 import { checkStoredPositions, type StoredPositions, withDescendants } from "./stored-positions.ts";
-import { isMap, typeName } from "../contract/value-type.ts";
+import { isMap, typeName } from "../util/value-type.ts";
 import { endpointWarnings } from "./warnings.ts";
 
 /** A validated route with all defaults applied. */

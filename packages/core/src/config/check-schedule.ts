@@ -3,9 +3,9 @@ import type { NextTime, Scheduler } from "../contract/schedule.ts";
 import { describeError, findMqbError } from "../errors/mqb-error.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { suggest } from "./nearest.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Problems } from "./problems.ts";
 import { findStore } from "./stores.ts";
-import { isMap, typeName } from "../contract/value-type.ts";
+import { isMap, typeName } from "../util/value-type.ts";
 
 /** A validated `schedule`. */
 export interface SchedulePlan {

@@ -1,8 +1,8 @@
 import type { Side } from "../contract/context.ts";
 import type { EndpointDefinition } from "../contract/definition.ts";
-import { displayUrl, maskTokens } from "../contract/secrets.ts";
+import { displayUrl, maskTokens } from "../util/secrets.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 
 /** How logs, errors and `mqb explain` name an endpoint. Metric labels and configuration keys use its type instead. */
 export interface EndpointNames {

@@ -2,10 +2,10 @@ import { type JsonSchema, jsonSchemaOf } from "../contract/schema.ts";
 import { IDENTITY_KEY, SOURCE_PREFIX } from "../message/origin.ts";
 import { type FlowVisitor, type MessageFlow, metadataKeyOf } from "./message-flow.ts";
 import { nearest } from "./nearest.ts";
-import type { Path } from "../contract/path.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Path } from "../util/path.ts";
+import type { Problems } from "./problems.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 
 const METADATA_TOKEN = /(?<!\$)\$\{\s*metadata\s*:([^}|]*)/g;
 /** Configurations built in code can be cyclic. */

@@ -1,9 +1,9 @@
 import type { Side } from "../contract/context.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { nearest, suggest } from "./nearest.ts";
-import type { Path } from "../contract/path.ts";
-import type { Problems } from "../contract/problem.ts";
-import { isMap, typeName } from "../contract/value-type.ts";
+import type { Path } from "../util/path.ts";
+import type { Problems } from "./problems.ts";
+import { isMap, typeName } from "../util/value-type.ts";
 
 /** The name, raw configuration and config path of an endpoint or middleware. */
 export interface Parsed {

@@ -22,11 +22,11 @@ import type { Registered, Registry } from "../plugin/registry.ts";
 import { leavesGaps } from "./gaps.ts";
 import { type EndpointNames, namesOf } from "./label.ts";
 import { type Parsed, type ParsedEndpoint, parseEndpoint, reportUnknown } from "./parse-endpoint.ts";
-import { formatPath, type Path, splitPath } from "../contract/path.ts";
-import { Problems } from "../contract/problem.ts";
+import { formatPath, type Path, splitPath } from "../util/path.ts";
+import { Problems } from "./problems.ts";
 import { findStore, storeFields } from "./stores.ts";
 import { validate } from "./validate.ts";
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 
 export interface ResolvedMiddleware {
   readonly name: string;

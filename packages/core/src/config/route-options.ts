@@ -2,8 +2,8 @@ import type { Guarantee } from "../contract/capabilities.ts";
 import type { RouteConfig } from "../contract/config-types.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { suggest } from "./nearest.ts";
-import type { Problems } from "../contract/problem.ts";
-import { typeName } from "../contract/value-type.ts";
+import type { Problems } from "./problems.ts";
+import { typeName } from "../util/value-type.ts";
 
 /** The options of a route with every default filled in. Times in milliseconds. */
 export interface RouteOptions extends Readonly<Record<keyof typeof NUMBERS, number>> {

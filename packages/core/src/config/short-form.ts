@@ -1,9 +1,9 @@
 import type { References } from "../contract/definition.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { type CheckedRoute, checkRoute } from "./check-route.ts";
-import type { Path } from "../contract/path.ts";
-import { Problems } from "../contract/problem.ts";
-import { isMap } from "../contract/value-type.ts";
+import type { Path } from "../util/path.ts";
+import { Problems } from "./problems.ts";
+import { isMap } from "../util/value-type.ts";
 
 /** Whether a route is written with `from`, `steps` and `to`, and not with `input` and `output`. */
 export function isShortRoute(raw: unknown): boolean {

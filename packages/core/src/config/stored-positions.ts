@@ -1,7 +1,7 @@
 import type { ReplayHazard } from "../contract/effects.ts";
-import type { PositionLink } from "../contract/position.ts";
+import type { PositionLink } from "../contract/position-link.ts";
 import type { ReachedSink } from "./guarantee.ts";
-import type { Problems } from "../contract/problem.ts";
+import type { Problems } from "./problems.ts";
 import type { ResolvedEndpoint } from "./resolve.ts";
 
 export type StoredPositions = Pick<PositionLink, "isIntact" | "isRequired">;

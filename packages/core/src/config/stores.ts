@@ -3,7 +3,7 @@ import { type ConfigSchema, type JsonSchema, jsonSchemaOf } from "../contract/sc
 import { storeScheme } from "../contract/store.ts";
 import { coreErrors } from "../errors/errors.ts";
 import type { Registry } from "../plugin/registry.ts";
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 
 interface StoreField {
   readonly path: readonly string[];

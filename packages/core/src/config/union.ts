@@ -1,5 +1,5 @@
 import type { SchemaIssue } from "../contract/schema.ts";
-import { formatPath, type Path } from "../contract/path.ts";
+import { formatPath, type Path } from "../util/path.ts";
 
 /**
  * Simplifies a union issue. If the value's type or a discriminator selects one variant, returns that variant's issues;

@@ -1,11 +1,11 @@
 import { type ConfigSchema, type JsonSchema, jsonSchemaOf, type SchemaIssue } from "../contract/schema.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { nearest, suggest } from "./nearest.ts";
-import { formatPath, type Path } from "../contract/path.ts";
-import type { Problems } from "../contract/problem.ts";
+import { formatPath, type Path } from "../util/path.ts";
+import type { Problems } from "./problems.ts";
 import { isRouteField } from "./route-options.ts";
 import { pathOf, valueAt, withoutUnions } from "./union.ts";
-import { typeName } from "../contract/value-type.ts";
+import { typeName } from "../util/value-type.ts";
 
 /** The number of unknown fields that are reported for one map. */
 const MAX_UNKNOWN_FIELDS = 100;

@@ -1,9 +1,9 @@
-import type { Diagnostic } from "../contract/diagnostic.ts";
+import type { Diagnostic } from "../errors/diagnostic.ts";
 import { type ConfigSchema, jsonSchemaOf } from "../contract/schema.ts";
-import { findTokens, isSecretName } from "../contract/secrets.ts";
-import type { Path } from "../contract/path.ts";
+import { findTokens, isSecretName } from "../util/secrets.ts";
+import type { Path } from "../util/path.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 
 type Component = Pick<ResolvedMiddleware, "name" | "config" | "path"> & {
   readonly definition: Pick<ResolvedMiddleware["definition"], "schema">;

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import type { Clock } from "./clock.ts";
+import type { Clock } from "../util/clock.ts";
 
 /**
  * Calls `listener` once when `signal` aborts, or immediately if it already has. Use it to cancel a foreign operation; to

@@ -2,7 +2,7 @@ import type { EndpointCommandsSlot, MiddlewareCommandsSlot } from "../slots.ts";
 import type { BacklogProbe } from "./backlog.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { ChildDescription, Drain, MiddlewareContext, OpenContext, Side, TableContext } from "./context.ts";
-import type { Diagnostic } from "./diagnostic.ts";
+import type { Diagnostic } from "../errors/diagnostic.ts";
 import type { MessageEffects } from "./effects.ts";
 import type { Consumer, Publisher } from "./endpoint.ts";
 import type { MaybePromise } from "./maybe-promise.ts";

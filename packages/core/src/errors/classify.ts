@@ -1,4 +1,3 @@
-import type { Outcome } from "../contract/disposition.ts";
 import { isExhausted, isNotAttempted, kindOf, outageOf } from "./mqb-error.ts";
 
 /**
@@ -21,9 +20,4 @@ export function classify(error: unknown): FailureClass {
   // A step may have wrapped an exhausted error, whose message is not invalid.
   if (kind === "permanent" && !isExhausted(error)) return "invalid";
   return kind === "connection" || outageOf(error) ? "outage" : "transient";
-}
-
-/** Whether a message with this outcome may be sent again. On an ordered route, nothing may overtake it. */
-export function isUnfinished(outcome: Outcome): boolean {
-  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }

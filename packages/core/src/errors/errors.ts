@@ -1,5 +1,5 @@
-import { formatPath } from "../contract/path.ts";
-import type { Problem } from "../contract/problem.ts";
+import { formatPath } from "../util/path.ts";
+import type { Problem } from "./diagnostic.ts";
 import type { ErrorKind } from "./mqb-error.ts";
 import { defineErrors, type ErrorRow } from "./table.ts";
 

@@ -1,4 +1,4 @@
-import { isSecretName, maskTokens } from "../contract/secrets.ts";
+import { isSecretName, maskTokens } from "../util/secrets.ts";
 
 /** The user name can be a token too. It is kept only if the host has already masked the password. */
 const URL_LOGIN = /(?<=:\/\/)(?![^\s/:@]*:\*{3}@[^\s/@]*(?:[\s/]|$))[^\s/]+@/g;

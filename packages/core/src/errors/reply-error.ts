@@ -1,18 +1,12 @@
-import { tryParseJson } from "../contract/util.ts";
-import { asBuffer, Message } from "../message/message.ts";
 import { classify } from "./classify.ts";
 import { coreErrors } from "./errors.ts";
 import { findMqbError } from "./mqb-error.ts";
 import { chain } from "./chain.ts";
 
-/** The metadata that marks a reply as an error. Its value is the code. */
-export const ERROR_REPLY_KEY = "mqb.error";
-
 /** A code must fit into the headers of every transport. */
 const CODE = /^[\w.:-]{1,100}$/;
 /** In characters. NATS and gRPC send the message as a header. */
 const MAX_MESSAGE_LENGTH = 1000;
-const PAYLOAD_START = Buffer.from('{"error":');
 const INVALID_PAYLOAD_CODES = ["MQB_BRIDGE_INVALID", "MQB_CORE_NOT_JSON"];
 
 /** What a requester learns about a failure. */
@@ -64,7 +58,7 @@ export class ReplyError extends Error {
   }
 }
 
-function isCode(code: unknown): code is string {
+export function isCode(code: unknown): code is string {
   return typeof code === "string" && CODE.test(code);
 }
 
@@ -99,39 +93,6 @@ export function isForRequester(error: unknown): boolean {
 }
 
 /**
- * Creates the message that represents an error reply in a route. A sink calls it when its server reports an error in the
- * system's own form. The payload is `{"error":MESSAGE,"code":CODE,"retryable":BOOLEAN}`, and the metadata `mqb.error` holds the code.
- *
- * @example
- * return replied(encodeErrorReply(response.status === 400 ? ERROR_REPLIES.invalid : ERROR_REPLIES.internal));
- */
-export function encodeErrorReply({ code, message, retryable }: ErrorReply): Message {
-  return new Message(JSON.stringify({ error: message, code, retryable }), { [ERROR_REPLY_KEY]: code });
-}
-
-/**
- * Reverses {@link encodeErrorReply}. A source calls it on a reply, to send an error in its system's own form.
- * @returns `undefined` for an ordinary reply. Both the payload and the metadata must be those of an error reply.
- */
-export function decodeErrorReply(reply: Message): ErrorReply | undefined {
-  // The payload is tested first, because some sinks create the metadata on demand.
-  const { payload } = reply;
-  if (!PAYLOAD_START.every((byte, index) => payload[index] === byte)) return undefined;
-
-  const code = reply.metadata.get(ERROR_REPLY_KEY);
-  return code ? parseErrorReply(code, payload) : undefined;
-}
-
-/** Reads a reply that is marked with `code`. If the payload does not describe the error, the code alone decides. */
-export function parseErrorReply(code: string, payload: Uint8Array): ErrorReply {
-  if (!isCode(code)) return ERROR_REPLIES.internal;
-
-  const body = tryParseJson(asBuffer(payload).toString()) as Record<string, unknown> | null | undefined;
-  if (body?.["code"] === code) return { code, message: shorten(body["error"]), retryable: body["retryable"] !== false };
-  return Object.values(ERROR_REPLIES).find((known) => known.code === code) ?? { ...ERROR_REPLIES.internal, code };
-}
-
-/**
  * Returns the failure of a message that `target` has answered with an error reply. It is deliberately not an `MqbError`:
  * the route acts on the codes of those, and a remote system chose this one.
  */
@@ -146,6 +107,6 @@ export function findReceivedError(error: unknown): ReplyError | undefined {
 }
 
 /** The round trip replaces unpaired surrogates, which gRPC cannot encode. */
-function shorten(message: unknown): string {
+export function shorten(message: unknown): string {
   return typeof message === "string" ? Buffer.from(message.slice(0, MAX_MESSAGE_LENGTH)).toString() : "";
 }

@@ -1,4 +1,4 @@
-import type { BatchPositions } from "../contract/position.ts";
+import type { BatchPositions } from "./position.ts";
 import { FreshIds, type MessageId } from "./id.ts";
 import { Message, type MessageSource, type Metadata, NO_METADATA } from "./message.ts";
 

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { typeName } from "../contract/value-type.ts";
+import { typeName } from "../util/value-type.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { freshId, type MessageId } from "./id.ts";
 import { parseExactly } from "./json.ts";

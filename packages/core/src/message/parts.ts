@@ -2,7 +2,7 @@
 // the first. The identities are derived from the original's, so that the sink still recognizes a replay.
 
 import { createHash } from "node:crypto";
-import type { SourcePosition } from "../contract/position.ts";
+import type { SourcePosition } from "./position.ts";
 import { idFromBytes, type MessageId } from "./id.ts";
 import { type Metadata, RECEIVED_PREFIX } from "./message.ts";
 import { CHANGE_PREFIX, IDENTITY_KEY } from "./origin.ts";

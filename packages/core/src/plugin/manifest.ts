@@ -1,4 +1,4 @@
-import { isMap } from "../contract/value-type.ts";
+import { isMap } from "../util/value-type.ts";
 import { API_VERSION } from "../contract/plugin.ts";
 import { coreErrors } from "../errors/errors.ts";
 

@@ -1,4 +1,4 @@
-import { typeName } from "../contract/value-type.ts";
+import { typeName } from "../util/value-type.ts";
 import type { FindService } from "../contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../contract/definition.ts";
 import { PLUGIN_BRAND, type Plugin, type StoreDefinition } from "../contract/plugin.ts";

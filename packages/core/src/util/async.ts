@@ -1,6 +1,6 @@
 import { clearImmediate, setImmediate } from "node:timers";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Clock } from "../contract/clock.ts";
+import type { Clock } from "./clock.ts";
 
 /** Admits a fixed number of holders, in the order of their requests. `free` is positive only while no caller waits. */
 export class Semaphore {

@@ -1,6 +1,6 @@
 import { checkRoute } from "../../src/config/check-route.ts";
-import { formatPath } from "../../src/contract/path.ts";
-import type { Problem } from "../../src/contract/problem.ts";
+import { formatPath } from "../../src/util/path.ts";
+import type { Problem } from "../../src/errors/diagnostic.ts";
 import type { EndpointDefinition, MiddlewareDefinition, References } from "../../src/contract/definition.ts";
 import { createRegistry, type RegistryOptions } from "../../src/plugin/registry.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";

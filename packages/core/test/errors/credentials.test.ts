@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isSecretName, stripCredentials } from "../../src/contract/secrets.ts";
+import { isSecretName, stripCredentials } from "../../src/util/secrets.ts";
 
 const JWT = "eyJhbGciOiJIUzI1.eyJzdWIiOiIxMjM0.c2lnbmF0dXJl";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { displayUrl, maskTokens } from "../../src/contract/secrets.ts";
+import { displayUrl, maskTokens } from "../../src/util/secrets.ts";
 import { maskSecrets } from "../../src/errors/mask-secrets.ts";
 
 it.each([

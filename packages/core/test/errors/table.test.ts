@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatPath } from "../../src/contract/path.ts";
+import { formatPath } from "../../src/util/path.ts";
 import { coreErrors } from "../../src/errors/errors.ts";
 import { isMqbError } from "../../src/errors/mqb-error.ts";
 import { defineErrors, errorRow } from "../../src/errors/table.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "../../src/contract/clock.ts";
+import type { Clock } from "../../src/util/clock.ts";
 import { settled } from "./until.ts";
 
 interface Timer {

@@ -1,7 +1,7 @@
 // An error says what happened. This module adds what became of the message, and one remedy in the syntax that the user has written.
 
 import type { RoutePlan } from "../../config/check-route.ts";
-import { formatPath, type Path } from "../../contract/path.ts";
+import { formatPath, type Path } from "../../util/path.ts";
 import { letterFilePath } from "../../config/route-folder.ts";
 import { withDescendants } from "../../config/stored-positions.ts";
 import { chain } from "../../errors/chain.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { FailingMessage, FailureCircumstances, Retries, RouteStep, Verdict } from "../../contract/failures.ts";
 import type { Logger } from "../../contract/log.ts";

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { FailedMessage, Progress, RouteStep } from "../../contract/failures.ts";
-import { stripCredentials } from "../../contract/secrets.ts";
+import { stripCredentials } from "../../util/secrets.ts";
 import { describeError, isMqbError, kindOf } from "../../errors/mqb-error.ts";
 import { idFromText } from "../../message/id.ts";
 import { configuredValue, Message, type Metadata, RECEIVED_PREFIX } from "../../message/message.ts";

@@ -4,7 +4,7 @@
 import { scryptSync } from "node:crypto";
 import { inspect } from "node:util";
 import type { RoutePlan } from "../../config/check-route.ts";
-import { formatPath } from "../../contract/path.ts";
+import { formatPath } from "../../util/path.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "../../config/resolve.ts";
 import { withDescendants } from "../../config/stored-positions.ts";
 import type { Side } from "../../contract/context.ts";

@@ -8,13 +8,8 @@ import type { Requests } from "../../contract/failures.ts";
 import { classify } from "../../errors/classify.ts";
 import { maskSecrets } from "../../errors/mask-secrets.ts";
 import { codeOf, describeError, isExhausted } from "../../errors/mqb-error.ts";
-import {
-  chosenReply,
-  encodeErrorReply,
-  ERROR_REPLY_KEY,
-  errorReplyFor,
-  isForRequester,
-} from "../../errors/reply-error.ts";
+import { chosenReply, errorReplyFor, isForRequester } from "../../errors/reply-error.ts";
+import { encodeErrorReply, ERROR_REPLY_KEY } from "../../message/error-reply.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";

@@ -3,7 +3,7 @@
 import { openSteps } from "../open/open.ts";
 import type { OpenScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
-import { formatPath } from "../../contract/path.ts";
+import { formatPath } from "../../util/path.ts";
 import type { ResolvedMiddleware } from "../../config/resolve.ts";
 import { failed, type Outcome } from "../../contract/disposition.ts";
 import type { DeadLetters, FailedMessage } from "../../contract/failures.ts";

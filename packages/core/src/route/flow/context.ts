@@ -1,7 +1,7 @@
 // What the stages share, from the longest lifetime to the shortest. None of it references a stage.
 
 import type { RoutePlan } from "../../config/check-route.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { DeadLetters } from "../../contract/failures.ts";
 import type { HandlerWrapper } from "../../contract/handler.ts";

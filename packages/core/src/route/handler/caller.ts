@@ -3,7 +3,7 @@ import type { BridgeScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { AbortScope } from "../../contract/abort.ts";
 import { bisect } from "../../contract/bisect.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { BatchHandler, Handler, HandlerContext, HandlerModule, HandlerWrapper } from "../../contract/handler.ts";
 import type { Logger } from "../../contract/log.ts";
 import { chain } from "../../errors/chain.ts";

@@ -1,5 +1,5 @@
 import { within } from "../../contract/abort.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { Consumer, Publisher } from "../../contract/endpoint.ts";
 import { describeError } from "../../errors/mqb-error.ts";
 import { idleTimer } from "../../util/async.ts";

@@ -1,4 +1,4 @@
-import { formatPath } from "../../contract/path.ts";
+import { formatPath } from "../../util/path.ts";
 import type { ResolvedEndpoint, ResolvedMiddleware } from "../../config/resolve.ts";
 import { findStore } from "../../config/stores.ts";
 import type { Closing, OpenContext, Side, TableContext } from "../../contract/context.ts";

@@ -1,6 +1,7 @@
 import { failed, type Outcome } from "../../contract/disposition.ts";
 import type { Publisher } from "../../contract/endpoint.ts";
-import { decodeErrorReply, receivedError } from "../../errors/reply-error.ts";
+import { receivedError } from "../../errors/reply-error.ts";
+import { decodeErrorReply } from "../../message/error-reply.ts";
 import { withSend } from "./ordering.ts";
 
 /** Turns the error replies that a sink returns into failures, so that no caller takes one for data. */

@@ -4,8 +4,8 @@
 import type { RoutePlan } from "../../config/check-route.ts";
 import { leavesGaps } from "../../config/gaps.ts";
 import { mention } from "../../config/label.ts";
-import { formatPath, type Path, splitPath } from "../../contract/path.ts";
-import { Problems } from "../../contract/problem.ts";
+import { formatPath, type Path, splitPath } from "../../util/path.ts";
+import { Problems } from "../../config/problems.ts";
 import { type ResolvedEndpoint, type ResolvedMiddleware, resolveEndpoint } from "../../config/resolve.ts";
 import { orAborted } from "../../contract/abort.ts";
 import type { BacklogProbe } from "../../contract/backlog.ts";

@@ -1,7 +1,7 @@
 import { orAborted } from "../../contract/abort.ts";
-import { failed } from "../../contract/disposition.ts";
+import { failed, type Outcome } from "../../contract/disposition.ts";
 import type { Publisher } from "../../contract/endpoint.ts";
-import { isUnfinished } from "../../errors/classify.ts";
+import { classify } from "../../errors/classify.ts";
 import { MqbError } from "../../errors/mqb-error.ts";
 import { Semaphore } from "../../util/async.ts";
 
@@ -50,4 +50,9 @@ export function withSend(inner: Publisher, send: Publisher["send"]): Publisher {
   if (inner.status) outer.status = inner.status.bind(inner);
   if (inner.unsafePrepareSend) outer.unsafePrepareSend = inner.unsafePrepareSend.bind(inner);
   return outer;
+}
+
+/** Whether a message with this outcome may be sent again. On an ordered route, nothing may overtake it. */
+export function isUnfinished(outcome: Outcome): boolean {
+  return outcome.type === "failed" && classify(outcome.error) !== "invalid";
 }

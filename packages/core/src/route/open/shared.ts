@@ -1,5 +1,5 @@
 import { within } from "../../contract/abort.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { Shared } from "../../contract/context.ts";
 
 interface Entry {

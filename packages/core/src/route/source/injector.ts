@@ -1,7 +1,7 @@
 import { AbortScope } from "../../contract/abort.ts";
 import { ACK, type Disposition, type Outcome } from "../../contract/disposition.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";
-import { NO_POSITIONS } from "../../contract/position.ts";
+import { NO_POSITIONS } from "../../message/position.ts";
 import { batchOf, type MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { type Accounting, type AccountingSnapshot, type Settlement, SETTLEMENT_OF } from "../status/accounting.ts";

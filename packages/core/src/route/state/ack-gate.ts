@@ -1,4 +1,4 @@
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { DeferredAcks } from "../../contract/deferred-acks.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { AbortScope } from "../../contract/abort.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { Ownership } from "../../contract/ownership.ts";
 import { coreErrors } from "../../errors/errors.ts";

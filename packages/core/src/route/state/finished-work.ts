@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 

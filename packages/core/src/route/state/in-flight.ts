@@ -1,5 +1,5 @@
 import type { RouteOptions } from "../../config/route-options.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { Delivery } from "../../contract/endpoint.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import { Semaphore, Sequencer, type Wakeup } from "../../util/async.ts";

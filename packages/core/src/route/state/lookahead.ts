@@ -1,4 +1,4 @@
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import { idleTimer } from "../../util/async.ts";
 

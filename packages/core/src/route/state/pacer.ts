@@ -1,8 +1,8 @@
 import type { RoutePlan } from "../../config/check-route.ts";
 import { isOneToOne } from "../../config/delivery-policy.ts";
-import { formatPath } from "../../contract/path.ts";
+import { formatPath } from "../../util/path.ts";
 import type { ResolvedEndpoint } from "../../config/resolve.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import type { Slice, SlowStep } from "../../contract/slow-step.ts";
 import type { Assignments } from "./assignment.ts";
 

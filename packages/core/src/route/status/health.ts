@@ -1,4 +1,4 @@
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import { describeError } from "../../errors/mqb-error.ts";
 import { cameFromHandler } from "../handler/caller.ts";
 import type { Accounting } from "./accounting.ts";

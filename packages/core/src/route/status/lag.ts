@@ -4,7 +4,7 @@ import type { BridgeScope } from "../open/scope.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { AbortScope, orAborted } from "../../contract/abort.ts";
 import type { BacklogProbe, SourceBacklog } from "../../contract/backlog.ts";
-import type { Clock } from "../../contract/clock.ts";
+import type { Clock } from "../../util/clock.ts";
 import { Histogram } from "../../contract/histogram.ts";
 import type { Session } from "../../contract/session.ts";
 import { describeError } from "../../errors/mqb-error.ts";

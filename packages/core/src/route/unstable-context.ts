@@ -1,10 +1,10 @@
 // The members that `@mqb/core/unstable` adds to the contexts. They expose the runtime's bookkeeping to mqb's own plugins.
 // No stable module may import this one, because its members would then be visible to every plugin.
 
-import type { Accounting } from "../route/status/accounting.ts";
-import type { DeadLetters, Progress, Retries } from "./failures.ts";
-import type { FieldChecks } from "./field-checks.ts";
-import type { HandlerWrapper } from "./handler.ts";
+import type { Accounting } from "./status/accounting.ts";
+import type { DeadLetters, Progress, Retries } from "../contract/failures.ts";
+import type { FieldChecks } from "../contract/field-checks.ts";
+import type { HandlerWrapper } from "../contract/handler.ts";
 
 declare module "../plugin.ts" {
   interface OpenContext {

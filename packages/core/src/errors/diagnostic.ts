@@ -11,3 +11,6 @@ export interface Diagnostic {
   /** How to fix it. It is shown after the message. */
   readonly hint?: string;
 }
+
+/** A diagnostic whose path is relative to the route, such as `["output", "file", "path"]`. */
+export type Problem = Diagnostic;

@@ -1,9 +1,6 @@
-import type { Diagnostic } from "./diagnostic.ts";
-import type { Path } from "./path.ts";
-import type { problemCodes } from "../config/problem-codes.ts";
-
-/** A diagnostic whose path is relative to the route, such as `["output", "file", "path"]`. */
-export type Problem = Diagnostic;
+import type { Problem } from "../errors/diagnostic.ts";
+import type { Path } from "../util/path.ts";
+import type { problemCodes } from "./problem-codes.ts";
 
 /** Collects diagnostics at a config path. `at` returns a collector for a child path that shares the same list. */
 export class Problems {
