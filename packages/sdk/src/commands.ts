@@ -5,13 +5,11 @@
  */
 
 // `mqb doctor`: probes.
-export type { ProbeContext, ProbeResult } from "./commands/probe.ts";
+export { failedProbe, type ProbeContext, type ProbeResult, templateProbe } from "./commands/probe.ts";
 export { probeClient } from "./connector/define.ts";
-export { failedProbe } from "./errors.ts";
-export { templateProbe } from "./sink/templated-publisher.ts";
 
 // The hooks, and helpers that implement them.
-export type { CheckpointValue } from "./commands/checkpoint.ts";
+export type { CheckpointValue } from "./state/checkpoint-types.ts";
 export type { CopyDefinition, CopyRequest, CopySource, CopyTarget, Example, RawConfig } from "./commands/copy.ts";
 export {
   type ConsumingQueue,
@@ -39,4 +37,4 @@ export {
   type IdentityContext,
   selectionTokens,
 } from "./commands/identity.ts";
-export { isCopyPosition, isRoutePosition, routePositionName } from "./position/names.ts";
+export { isCopyPosition, isRoutePosition, routePositionName } from "./state/position-names.ts";

@@ -1,6 +1,5 @@
 import {
   defineErrors,
-  describeError,
   type Diagnostic,
   type ErrorKind,
   errorRow,
@@ -8,7 +7,6 @@ import {
   isMqbError,
   type MqbError,
 } from "@mqb/core/plugin";
-import type { ProbeResult } from "./commands/probe.ts";
 
 /** Parameters of every common error. */
 export interface Failure {
@@ -226,12 +224,6 @@ export function diagnosticOf(path: Diagnostic["path"], error: unknown): Diagnost
   if (!isMqbError(error)) throw error;
   const { code, message, hint } = error;
   return { level: "error", path, code, message, ...(hint === undefined ? {} : { hint }) };
-}
-
-/** Converts an error that was caught in a `probe` to a failed check, with the error's hint. */
-export function failedProbe(check: string, error: unknown): ProbeResult {
-  const hint = isMqbError(error) ? error.hint : undefined;
-  return { check, ok: false, detail: describeError(error), ...(hint && { hint }) };
 }
 
 /** The errors for stored state that this release must neither read nor change. */

@@ -23,15 +23,13 @@ export {
   percentDecode,
   type SchemeDefinition,
   type Side,
-  type Slice,
-  type SlowStep,
 } from "@mqb/core/plugin";
 export type { UriOptions } from "./connector/uri.ts";
 export { Diagnostics } from "./options/diagnostics.ts";
 export { diagnosticOf } from "./errors.ts";
 export { field, formatField, integer, milliseconds } from "./options/fields.ts";
 
-// Messages, batches and ids.
+// Messages, their payloads and ids, and batches.
 export {
   asBuffer,
   batchOf,
@@ -47,11 +45,12 @@ export {
   type MessageId,
   type Metadata,
   SOURCE_PREFIX,
+  tryParseJson,
 } from "@mqb/core/plugin";
 
 // Sources: a subscription, a polled queue, or a log with a stored position.
 export { checkpointKey, stateStorage, storedCheckpoint } from "./state/checkpoint.ts";
-export type { Checkpoint, CheckpointContext } from "./commands/checkpoint.ts";
+export type { Checkpoint, CheckpointContext } from "./state/checkpoint-types.ts";
 export type { Source } from "./connector/types.ts";
 export { type CursorReader, cursorSource, type CursorSourceOptions, type Page, resumeCursor } from "./source/cursor.ts";
 export type { PendingMessages } from "./source/pending-first.ts";
@@ -76,7 +75,7 @@ export {
 } from "@mqb/core/plugin";
 export type { Sink } from "./connector/types.ts";
 export { batchSink, type BatchSinkOptions, type Writer } from "./sink/batch-sink.ts";
-export { Destination } from "./sink/destination.ts";
+export { Destination } from "./template/destination.ts";
 export { encodeUntilFailure } from "./sink/encode-until-failure.ts";
 
 // Options of a sink that set a header or property of each message.
@@ -122,12 +121,14 @@ export {
   type Publisher,
   reject,
   reply,
+  type Slice,
+  type SlowStep,
 } from "@mqb/core/plugin";
 export type { SdkEndpointHints, SdkInputCapabilities, SdkOutputCapabilities } from "./options/capabilities.ts";
 export { AckTracker, finishedPrefix, firstNack, type Span } from "./source/ack-tracker.ts";
 
 // Metadata as headers, and metadata from senders that are not trusted.
-export { configuredValue, tryParseJson } from "@mqb/core/plugin";
+export { configuredValue } from "@mqb/core/plugin";
 export {
   HeaderEncoder,
   type HeaderRules,
@@ -139,9 +140,11 @@ export {
 export { outgoingMetadata, savedMetadata } from "./metadata/metadata.ts";
 export { acceptMetadata, checkTrust, trustMetadataField } from "./metadata/trust.ts";
 
-// Templates: options whose value depends on the message.
+// A published message that no subscriber has received.
 export { requireSubscriber } from "./sink/require-subscriber.ts";
-export { hasTokens, isTemplate } from "./sink/templated-publisher.ts";
+
+// Templates: options whose value depends on the message.
+export { hasTokens, isTemplate } from "./template/names.ts";
 export { templateParts } from "./template/parts.ts";
 export { Template, type TemplateOptions } from "./template/template.ts";
 

@@ -1,5 +1,5 @@
 import type { InputCapabilities, OpenContext, Side, StoreContext } from "@mqb/core/plugin";
-import type { Checkpoint, CheckpointContext } from "./checkpoint.ts";
+import type { Checkpoint, CheckpointContext } from "../state/checkpoint-types.ts";
 import type { CopyDefinition, Example, LookupOverrides, RawConfig } from "./copy.ts";
 import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { EndpointIdentity, IdentityContext } from "./identity.ts";

@@ -1,5 +1,5 @@
 import { errors } from "../errors.ts";
-import { hasTokens } from "../sink/templated-publisher.ts";
+import { hasTokens } from "../template/names.ts";
 import type { RawConfig } from "./copy.ts";
 
 /** The message with which the long form rejects `key`, for an output that uses {@link keyAsIdField}. */

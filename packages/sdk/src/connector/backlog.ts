@@ -1,7 +1,7 @@
 import type { BacklogProbe, OpenContext, SourceBacklog } from "@mqb/core/plugin";
-import type { Checkpoint } from "../commands/checkpoint.ts";
+import type { Checkpoint } from "../state/checkpoint-types.ts";
 import { once } from "../async.ts";
-import { ackedPosition } from "../source/checkpointer.ts";
+import { ackedPosition } from "../state/checkpointer.ts";
 import { type ClientDefinition, connectClient } from "./connection.ts";
 import type { ConnectorContext, Source } from "./types.ts";
 

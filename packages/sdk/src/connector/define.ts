@@ -10,11 +10,12 @@ import {
 } from "@mqb/core/plugin";
 import type { SdkEndpointHints } from "../options/capabilities.ts";
 import type { EndpointCommands } from "../commands/definition.ts";
-import type { ProbeContext, ProbeResult } from "../commands/probe.ts";
-import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";
+import { failedProbe, type ProbeContext, type ProbeResult, templateProbe } from "../commands/probe.ts";
+import type { Checkpoint, CheckpointContext } from "../state/checkpoint-types.ts";
 import { once } from "../async.ts";
-import { classifyError, errors, failedProbe } from "../errors.ts";
-import { checkDestination, isTemplate, TemplatedPublisher, templateProbe } from "../sink/templated-publisher.ts";
+import { classifyError, errors } from "../errors.ts";
+import { checkDestination, TemplatedPublisher } from "./templated-publisher.ts";
+import { isTemplate } from "../template/names.ts";
 import { acquireClient, type ClientDefinition, connectClient } from "./connection.ts";
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
 import { defineSchemes, type UriOptions } from "./uri.ts";

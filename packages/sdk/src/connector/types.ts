@@ -12,7 +12,7 @@ import type {
 } from "@mqb/core/plugin";
 import type { EndpointCommands } from "../commands/definition.ts";
 import type { ProbeContext } from "../commands/probe.ts";
-import type { Checkpoint, CheckpointContext } from "../commands/checkpoint.ts";
+import type { Checkpoint, CheckpointContext } from "../state/checkpoint-types.ts";
 
 /** What the SDK adds to the context of a source, sink or probe. */
 export interface ClientContext<Config, Client> {

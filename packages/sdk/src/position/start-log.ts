@@ -1,5 +1,5 @@
 import { type OpenContext, sessionKey } from "@mqb/core/plugin";
-import { isCopyPosition, isRoutePosition } from "./names.ts";
+import { isCopyPosition, isRoutePosition } from "../state/position-names.ts";
 
 const LOGGED = sessionKey("start logged");
 

@@ -1,5 +1,5 @@
 import type { OffsetRange, SourcePartition, StoredOffsets } from "@mqb/core/plugin";
-import type { Checkpointer } from "./checkpointer.ts";
+import type { Checkpointer } from "../state/checkpointer.ts";
 
 /**
  * A cursor with a checkpoint, for the sinks that store positions. Only what the checkpoint holds counts as settled, so a

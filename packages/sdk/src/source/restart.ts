@@ -2,7 +2,7 @@
 import { type OpenContext, sessionKey } from "@mqb/core/plugin";
 import { routeKey } from "../state/route-key.ts";
 import type { CopyRequest, RawConfig } from "../commands/copy.ts";
-import type { Checkpoint } from "../commands/checkpoint.ts";
+import type { Checkpoint } from "../state/checkpoint-types.ts";
 
 interface Declaration {
   current?: { readonly target: string; readonly isEmpty: () => Promise<boolean> };

@@ -12,7 +12,7 @@ import {
 import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import { CHANGE_METADATA } from "../tables/changes/change-event.ts";
 import { fieldErrors } from "../errors.ts";
-import { findDeviatingFile } from "../file-headers.ts";
+import { findDeviatingFile } from "./file-headers.ts";
 import { HiddenColumns, type MissingColumn } from "../tables/changes/hidden-columns.ts";
 import { routeKey } from "../state/route-key.ts";
 import { parseTemplate } from "../template/token.ts";

@@ -1,8 +1,8 @@
 import { describeError, isMap, isMqbError, type StateStore, tryParseJson } from "@mqb/core/plugin";
-import type { Checkpoint } from "../commands/checkpoint.ts";
+import type { Checkpoint } from "./checkpoint-types.ts";
 import { checkpointErrors, storeErrors } from "../errors.ts";
 import { Lease, type LeasedRecord, type LeaseHolder } from "./lease.ts";
-import { isCopyPosition, isRouteKey, isRoutePosition, parseCopyKey } from "../position/names.ts";
+import { isCopyPosition, isRouteKey, isRoutePosition, parseCopyKey } from "./position-names.ts";
 import { StoredFormat } from "./stored-format.ts";
 
 /** Covers the position, its detail and its lease, unless the source has a format of its own. */

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { sleep } from "@mqb/core/plugin";
-import type { LeaseContext } from "../commands/checkpoint.ts";
+import type { LeaseContext } from "./checkpoint-types.ts";
 import { Mutex } from "../async.ts";
 import { checkpointErrors } from "../errors.ts";
 import { currentProcess, hasExited, type ProcessIdentity } from "./process-identity.ts";

@@ -1,5 +1,5 @@
 import { EMPTY_BATCH, type OpenContext } from "@mqb/core/plugin";
-import { joinPosition, splitPosition } from "../../source/checkpointer.ts";
+import { joinPosition, splitPosition } from "../../state/checkpointer.ts";
 import type { Page } from "../../source/cursor.ts";
 import { readDateTime } from "../values/date-time.ts";
 import { HASH_RANGE, hashOf, MAX_LISTED, type OpenPass, type Pass, type PassRows } from "./ties.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { EMPTY_BATCH, type MessageBatch, type OpenContext } from "@mqb/core/plugin";
-import { joinPosition, splitPosition } from "../../source/checkpointer.ts";
+import { joinPosition, splitPosition } from "../../state/checkpointer.ts";
 import type { Page } from "../../source/cursor.ts";
 
 /** Where a pass begins: at the rows that have this position, or after them. */

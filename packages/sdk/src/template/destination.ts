@@ -1,6 +1,6 @@
 import type { MessageBatch, OpenContext } from "@mqb/core/plugin";
 import { errors } from "../errors.ts";
-import { Template } from "../template/template.ts";
+import { Template } from "./template.ts";
 
 /** Returns why a name is invalid for the target system, or `undefined` if it is valid. */
 export type NameValidator = (name: string) => string | undefined;

@@ -2,8 +2,8 @@
 // default, and suits a log of events. A target that holds the current rows would silently miss their updates and deletes.
 
 import { describeError, kindOf, type Metadata, type OpenContext } from "@mqb/core/plugin";
-import { CHANGE_METADATA, type ChangeMode } from "./tables/changes/change-event.ts";
-import { changeErrors } from "./errors.ts";
+import { CHANGE_METADATA, type ChangeMode } from "./change-event.ts";
+import { changeErrors } from "../../errors.ts";
 
 /**
  * Whether a sink that could apply the events of its route's change stream inserts them by default.

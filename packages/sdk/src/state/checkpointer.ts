@@ -1,6 +1,6 @@
 import { codeOf, kindOf, type MqbError, type OpenContext, type Session, sessionKey, sleep } from "@mqb/core/plugin";
 import { Mutex } from "../async.ts";
-import type { Checkpoint, LeaseContext } from "../commands/checkpoint.ts";
+import type { Checkpoint, LeaseContext } from "./checkpoint-types.ts";
 import { checkpointErrors } from "../errors.ts";
 
 /** Timeout and retry interval for checkpoint writes. */

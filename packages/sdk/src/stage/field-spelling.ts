@@ -1,7 +1,7 @@
 /** Recognizes a field's name in another letter case or with outer spaces, as people and spreadsheets write it. */
 import type { MqbError } from "@mqb/core/plugin";
 import { formatPath, type JsonObject, type JsonPath } from "@mqb/json";
-import { fieldErrors } from "./errors.ts";
+import { fieldErrors } from "../errors.ts";
 
 const MAX_QUOTED_LENGTH = 100;
 
