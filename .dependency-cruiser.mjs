@@ -3,6 +3,73 @@
 /** The sources that prove the stable API sufficient. Kafka is exempt: it encodes record batches with unstable buffers and codecs. */
 const STABLE_ONLY = "^(plugins/(amqp|aws|mqtt|nats|redis|zeromq)|templates/[^/]+)/src/";
 
+/**
+ * The folders and files in the `src` of a package, from the top down. Each may import only those after it. A name that
+ * ends with a slash includes all that is in the folder.
+ */
+const LAYERS = {
+  core: [
+    "index.ts",
+    "unstable.ts",
+    "plugin.ts",
+    "bridge/",
+    "route/",
+    "config/",
+    "plugin/",
+    "contract/",
+    "message/",
+    "errors/",
+    "util/",
+    "slots.ts",
+  ],
+  sdk: [
+    "index.ts",
+    "tables.ts",
+    "commands.ts",
+    "unstable.ts",
+    "tables/sink/",
+    "tables/source/",
+    "tables/inference/",
+    "source/",
+    "sink/",
+    "connector/",
+    "stage/",
+    "tables/changes/",
+    "commands/",
+    "position/",
+    "state/",
+    "metadata/",
+    "options/",
+    "template/",
+    "tables/values/",
+    "metrics.ts",
+    "errors.ts",
+    "async.ts",
+  ],
+};
+
+/** Forbids each layer of a package to import an earlier one. A file in no layer may neither import nor be imported. */
+function layerRules([name, layers]) {
+  const src = `^packages/${name}/src/`;
+  const paths = layers.map((layer) => src + layer.replaceAll(".", "\\.") + (layer.endsWith("/") ? "" : "$"));
+
+  const upward = paths.slice(1).map((path, index) => ({
+    name: `${name}-imports-higher-layer`,
+    comment: `${layers[index + 1]} may import only what follows it in LAYERS. Move the shared code down.`,
+    severity: "error",
+    from: { path },
+    to: { path: paths.slice(0, index + 1) },
+  }));
+
+  const unlisted = { path: src, pathNot: paths };
+  const unlistedRule = {
+    name: `${name}-file-has-no-layer`,
+    comment: "Move the file into a folder of LAYERS, or add it to that list in .dependency-cruiser.mjs.",
+    severity: "error",
+  };
+  return [...upward, { ...unlistedRule, from: unlisted, to: {} }, { ...unlistedRule, from: {}, to: unlisted }];
+}
+
 const ROUTE = "^packages/core/src/route/";
 
 /** The parts of the route runtime, in the direction of its calls. See packages/core/INTERNALS.md. */
@@ -71,6 +138,7 @@ export default {
       from: { path: STABLE_ONLY },
       to: { path: "^packages/", pathNot: "^packages/(sdk/src/(index|tables|commands)|net/src/index)\\.ts$" },
     },
+    ...Object.entries(LAYERS).flatMap(layerRules),
     ...routeDirectionRules,
     {
       name: "route-support-imports-flow",
@@ -86,13 +154,6 @@ export default {
       severity: "error",
       from: { path: `${ROUTE}(flow|state)/` },
       to: { path: "^packages/core/src/(errors/|route/failure/decide)", pathNot: "/errors/errors\\.ts$" },
-    },
-    {
-      name: "contract-imports-runtime",
-      comment: "Validation and the stable contract do not depend on the runtime.",
-      severity: "error",
-      from: { path: "^packages/core/src/(config|contract)/", pathNot: "/contract/unstable-" },
-      to: { path: ROUTE },
     },
     {
       name: "app-imports-plugin",

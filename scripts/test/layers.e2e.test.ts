@@ -101,3 +101,37 @@ it("fails on a library that imports a plugin or an app, an undeclared package, a
   expect(output).toContain("unresolved-workspace-import: plugins/a/src/undeclared.ts");
   expect(output).toContain("import-cycle: plugins/a/src/x.ts");
 });
+
+it("fails when a folder of core or the SDK imports a higher one", async () => {
+  const rejected = {
+    "packages/core/src/contract/up.ts": 'import type {} from "../route/x.ts";',
+    "packages/core/src/util/entry.ts": 'import "../index.ts";',
+    "packages/sdk/src/connector/up.ts": 'await import("../source/x.ts");',
+    "packages/sdk/src/tables/values/date-format/up.ts": 'export * from "../../changes/x.ts";',
+  };
+  const accepted = {
+    "packages/core/src/route/x.ts": 'import "../plugin/x.ts"; import "./flow/x.ts";',
+    "packages/core/src/route/flow/x.ts": "export {};",
+    "packages/core/src/plugin/x.ts": "export {};",
+    "packages/sdk/src/source/x.ts": 'import "../tables/changes/x.ts";',
+    "packages/sdk/src/tables/changes/x.ts": "export {};",
+  };
+
+  const { code, output } = await checkLayers({ ...rejected, ...accepted });
+
+  expect(code).not.toBe(0);
+  for (const file of Object.keys(rejected)) expect(output).toContain(`-imports-higher-layer: ${file}`);
+  for (const file of Object.keys(accepted)) expect(output).not.toContain(`: ${file}`);
+});
+
+it("fails on a file of core or the SDK that is in no layer", async () => {
+  const { code, output } = await checkLayers({
+    "packages/core/src/other/importer.ts": 'import "../index.ts";',
+    "packages/sdk/src/index.ts": 'import "./tables/imported.ts";',
+    "packages/sdk/src/tables/imported.ts": "export {};",
+  });
+
+  expect(code).not.toBe(0);
+  expect(output).toContain("core-file-has-no-layer: packages/core/src/other/importer.ts");
+  expect(output).toMatch(/sdk-file-has-no-layer: \S+\s+→\s+packages\/sdk\/src\/tables\/imported\.ts/);
+});
