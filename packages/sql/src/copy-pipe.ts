@@ -12,7 +12,8 @@ import {
   routeKey,
 } from "@mqb/sdk";
 import type { Slab } from "@mqb/sdk/unstable";
-import type { Coercion, ColumnInfo, CopyColumn, CopyPage } from "./contract.ts";
+import type { CopyColumn, CopyPage } from "./contract/scan.ts";
+import type { Coercion, ColumnInfo } from "./contract/table.ts";
 
 type Context = Pick<OpenContext, "local" | "route">;
 

@@ -8,7 +8,7 @@ import {
   selectionTokens,
 } from "@mqb/sdk/commands";
 import type { SqlxConfig } from "./options/config.ts";
-import type { Dialect } from "./contract.ts";
+import type { Dialect } from "./contract/dialect.ts";
 import { dialectFor } from "./connection/database.ts";
 
 type Context = Pick<IdentityContext, "baseDir" | "service">;

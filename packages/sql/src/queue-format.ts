@@ -1,5 +1,5 @@
 import { StoredFormat } from "@mqb/sdk";
-import type { TableInfo } from "./contract.ts";
+import type { TableInfo } from "./contract/table.ts";
 
 /** Its marker is a column. */
 const FORMAT = new StoredFormat(1);

@@ -2,7 +2,7 @@ import type { CheckContext, InputCapabilities, OpenContext } from "@mqb/core/plu
 import { describe, expect, it } from "vitest";
 import { check } from "../src/check/check.ts";
 import { type SqlxConfig, sqlxSchema } from "../src/options/config.ts";
-import type { ChangeCapture, ChangeSettings } from "../src/contract.ts";
+import type { ChangeCapture, ChangeSettings } from "../src/contract/change-capture.ts";
 import { sqlx } from "../src/endpoint.ts";
 
 const opened: ChangeSettings[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { SqlDatabase } from "../src/contract.ts";
+import type { SqlDatabase } from "../src/contract/database.ts";
 import { Closable } from "../src/state/table-store.ts";
 
 function closable(): { database: Closable; done: string[] } {

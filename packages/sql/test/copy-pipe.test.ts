@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Coercion, ColumnInfo } from "../src/contract.ts";
+import type { Coercion, ColumnInfo } from "../src/contract/table.ts";
 import { copyColumnOf } from "../src/copy-pipe.ts";
 
 const typeOf = (coercion: Coercion): string =>

@@ -1,7 +1,7 @@
 import { type Consumer, type Delivery, nack, type Slab } from "@mqb/core/plugin";
 import { isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { Fences, PreparedPages } from "../src/contract.ts";
+import type { Fences, PreparedPages } from "../src/contract/pages.ts";
 import { openFake } from "./fake-database.ts";
 
 const never = new AbortController().signal;

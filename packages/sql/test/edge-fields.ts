@@ -1,5 +1,5 @@
 import { compileFields } from "@mqb/json";
-import type { BulkWriter, Encoder, Kind } from "../src/contract.ts";
+import type { BulkWriter, Encoder, Kind } from "../src/contract/statements.ts";
 
 const STRINGS = [
   "",

@@ -1,6 +1,6 @@
 import { fakeContext } from "@mqb/testkit";
 import type { SqlxConfig } from "../src/options/config.ts";
-import type { SqlDatabase } from "../src/contract.ts";
+import type { SqlDatabase } from "../src/contract/database.ts";
 import { openInput } from "../src/source/open-input.ts";
 import { quoteIdentifier } from "../src/options/table-name.ts";
 

@@ -1,6 +1,6 @@
 import { FakeClock, recordingLogger } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { Fence } from "../src/contract.ts";
+import type { Fence } from "../src/contract/pages.ts";
 import { Horizon, lagFences } from "../src/source/horizon.ts";
 
 const never = new AbortController().signal;

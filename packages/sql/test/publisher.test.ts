@@ -1,7 +1,7 @@
 import { batchOf, Message, MqbError, systemClock } from "@mqb/core/plugin";
 import { recordingLogger } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import type { PreparedInsert } from "../src/contract.ts";
+import type { PreparedInsert } from "../src/contract/statements.ts";
 import { rowWriter } from "../src/sink/attempt.ts";
 import { ColumnRows } from "../src/sink/rows/column-rows.ts";
 import { SqlPublisher } from "../src/sink/publisher.ts";

@@ -1,7 +1,7 @@
 import { ACK, nack } from "@mqb/core/plugin";
 import { emptyAtEnd, isPending, texts } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { Claim, SqlQueue } from "../src/contract.ts";
+import type { Claim, SqlQueue } from "../src/contract/queue.ts";
 import { openFake } from "./fake-database.ts";
 
 const EMPTY_CLAIM: Claim = { ids: [], payloads: [], token: "" };

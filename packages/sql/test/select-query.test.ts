@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { SqlxConfig } from "../src/options/config.ts";
-import type { SqlDriver } from "../src/contract.ts";
+import type { SqlDriver } from "../src/contract/driver.ts";
 import { checkSelect } from "../src/statement/select.ts";
 
 const SELECT = "SELECT id, payload FROM t LIMIT";

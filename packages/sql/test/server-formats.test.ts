@@ -1,6 +1,6 @@
 /** Values whose text depends on a locale or a server version that the test servers do not have. */
 import { expect, it } from "vitest";
-import type { Coercion, ColumnInfo } from "../src/contract.ts";
+import type { Coercion, ColumnInfo } from "../src/contract/table.ts";
 import { kindAt } from "../src/sink/rows/members.ts";
 import { adaptValue, type ValueContext } from "../src/sink/values/values.ts";
 

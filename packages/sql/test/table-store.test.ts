@@ -2,7 +2,7 @@ import type { StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
 import { errors } from "@mqb/sdk";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import type { SqlDatabase } from "../src/contract.ts";
+import type { SqlDatabase } from "../src/contract/database.ts";
 import { deleteRows, type Execute, TableStore } from "../src/state/table-store.ts";
 
 const entry: StateEntry = { key: "a", value: Buffer.from("there"), version: "1" };

@@ -1,7 +1,7 @@
 import { checkTls } from "@mqb/net";
 import type { CheckContext, Diagnostic } from "@mqb/sdk";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDriver } from "../contract.ts";
+import type { SqlDriver } from "../contract/driver.ts";
 import { driverFor } from "../connection/database.ts";
 import { invalidConfig, notImplemented } from "../errors.ts";
 import { checkInput } from "./input.ts";

@@ -2,7 +2,7 @@ import type { Diagnostic } from "@mqb/sdk";
 import { captureOf, settingsOf } from "../source/change-capture.ts";
 import { checkpointLocation } from "../checkpoint/checkpoint.ts";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDriver } from "../contract.ts";
+import type { SqlDriver } from "../contract/driver.ts";
 import { invalidConfig } from "../errors.ts";
 import { checkedQuery, checkSelect, codeOf } from "../statement/select.ts";
 import { parseTableName } from "../options/table-name.ts";

@@ -1,5 +1,5 @@
 import type { CheckpointStorage } from "@mqb/sdk/unstable";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { quoteIdentifier } from "../options/table-name.ts";
 
 /** Positions in mq-bridge's table layout (`cursor_id`, `last_value`). The first write creates the table. */

@@ -10,7 +10,7 @@ import { isCopyPosition, isRoutePosition } from "@mqb/sdk/commands";
 import { parseTypedPosition } from "@mqb/sdk/tables";
 import { creationLog, cursorTable } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { dialectFor } from "../connection/database.ts";
 import { databaseIdentity, databaseLocation, plainTable } from "../identity.ts";
 import { parsePlainTableName, parseTableName } from "../options/table-name.ts";

@@ -1,4 +1,4 @@
-declare module "../contract.ts" {
+declare module "../contract/dialect.ts" {
   interface Dialect {
     /** Without it, `mqb verify` rejects the database. */
     readonly catalog?: Catalog;

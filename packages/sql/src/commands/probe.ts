@@ -1,7 +1,8 @@
 import type { Side } from "@mqb/core/plugin";
 import { failedProbe, type ProbeContext, type ProbeResult } from "@mqb/sdk/commands";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { driverFor, settingsOf } from "../connection/database.ts";
 import { isTemplated } from "../sink/mode.ts";
 import { rejectCascades } from "../source/cascades.ts";

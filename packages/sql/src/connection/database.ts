@@ -2,7 +2,10 @@ import type { FindService, OpenContext, Shared, Side } from "@mqb/core/plugin";
 import { DEFAULT_RESPONSE_TIMEOUT_MS } from "@mqb/net/unstable";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { ConnectSettings, Dialect, SqlDatabase, SqlDriver, SqlValue, TableInfo } from "../contract.ts";
+import type { SqlDatabase, SqlValue } from "../contract/database.ts";
+import type { Dialect } from "../contract/dialect.ts";
+import type { ConnectSettings, SqlDriver } from "../contract/driver.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import type { TableName } from "../options/table-name.ts";
 

@@ -1,5 +1,5 @@
 import { AbortScope, codeOf, errors as commonErrors, describeError, kindOf, type MqbError, Mutex } from "@mqb/sdk";
-import type { SqlConnection, SqlDatabase } from "../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../contract/database.ts";
 import { errors } from "../errors.ts";
 import { afterGrace, endPool } from "./pool.ts";
 

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { INSPECTION_TIMEOUT_MS, type RequestState, transferredBytes, Watchdog } from "@mqb/net/unstable";
 import { type Clock, describeError, sleep, systemClock } from "@mqb/sdk";
-import type { ConnectContext } from "../contract.ts";
+import type { ConnectContext } from "../contract/driver.ts";
 import { LockWatch } from "./locks.ts";
 import type { RowQuery, ServerSession, SessionDriver, WatchedConnection } from "./server-session.ts";
 

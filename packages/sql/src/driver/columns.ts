@@ -1,7 +1,8 @@
 /** Converts between the JSON of messages and the text that a driver exchanges with its database. */
 import { FieldKind } from "@mqb/json";
 import type { ColumnType } from "@mqb/sdk/tables";
-import type { Coercion, ColumnInfo, Encoder, TableInfo } from "../contract.ts";
+import type { Encoder } from "../contract/statements.ts";
+import type { Coercion, ColumnInfo, TableInfo } from "../contract/table.ts";
 import { errors } from "../errors.ts";
 import { storageOf } from "../sink/values/cast.ts";
 import { readText } from "../sink/values/values.ts";

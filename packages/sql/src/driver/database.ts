@@ -1,5 +1,7 @@
 import { describeError } from "@mqb/sdk";
-import type { Dialect, SchemaDialect, SqlConnection, SqlDatabase } from "../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../contract/database.ts";
+import type { Dialect } from "../contract/dialect.ts";
+import type { SchemaDialect } from "../contract/schema-dialect.ts";
 import { requiringTable } from "../connection/database.ts";
 import { errors, notImplemented } from "../errors.ts";
 import { OWNER_MARK } from "../sink/schema/ddl.ts";

@@ -1,4 +1,4 @@
-import type { InsertPlan, PreparedInsert } from "../contract.ts";
+import type { InsertPlan, PreparedInsert } from "../contract/statements.ts";
 import { errors } from "../errors.ts";
 import { type Column, encoderFor, parameterFor } from "./columns.ts";
 import type { DriverConnection, TextRow } from "./definition.ts";

@@ -1,5 +1,6 @@
 import { codeOf, errors as commonErrors, describeError } from "@mqb/sdk";
-import type { Fences, PageSource, PreparedPages, PreparedScan, RowPage, ScanSource } from "../contract.ts";
+import type { Fences, PageSource, PreparedPages } from "../contract/pages.ts";
+import type { PreparedScan, RowPage, ScanSource } from "../contract/scan.ts";
 import { errors } from "../errors.ts";
 import { cursorColumns, orderColumns, positionOf, positionValues } from "../source/keyset.ts";
 import { scanClause } from "../source/order.ts";

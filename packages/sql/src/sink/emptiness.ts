@@ -1,6 +1,6 @@
 import { codeOf, errors as commonErrors, type OpenContext } from "@mqb/sdk";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { invalidConfig } from "../errors.ts";
 import { isQueueTable } from "../statement/select.ts";
 import type { TableName } from "../options/table-name.ts";

@@ -9,7 +9,7 @@ import {
 import type { ReplayEffect } from "@mqb/sdk/commands";
 import { tokenPart } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { invalidConfig } from "../errors.ts";
 import { conflictHandling, isReadOnly } from "../statement/conflict.ts";
 import { parseStatement, type Statement } from "../statement/parse.ts";

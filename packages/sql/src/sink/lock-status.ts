@@ -1,5 +1,5 @@
 import { type OpenContext, type Publisher, wrapPublisher } from "@mqb/sdk";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 
 /** Below the time after which a lock wait is noticed. */
 const STALLED_MS = 1000;

@@ -1,5 +1,5 @@
 import { describeError, errors, kindOf, Message, type Metadata, replied } from "@mqb/sdk";
-import type { PreparedLookup } from "../contract.ts";
+import type { PreparedLookup } from "../contract/statements.ts";
 import type { BatchWriter } from "./attempt.ts";
 import type { TokenValues } from "./rows/token-values.ts";
 import type { Warnings } from "./warnings.ts";

@@ -1,5 +1,5 @@
 import type { TableDescription } from "@mqb/sdk/tables";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 
 /**
  * A table that a `SinkController` keeps equal to a table of the source. The sink rounds no value in it, changes no type

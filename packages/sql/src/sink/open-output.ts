@@ -11,7 +11,9 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA, changeToApply, declareEmptiness, declareUpserts, isOneTimeCopy } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { Dialect, SchemaDialect, SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { Dialect } from "../contract/dialect.ts";
+import type { SchemaDialect } from "../contract/schema-dialect.ts";
 import { changeMetadata, offerCopyPipe } from "../copy-pipe.ts";
 import { driverFor, openDatabase } from "../connection/database.ts";
 import { errors, invalidConfig, rejected } from "../errors.ts";

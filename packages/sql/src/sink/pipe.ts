@@ -2,7 +2,10 @@
 import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import { isOneTimeCopy } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { ColumnInfo, CopyColumn, Dialect, SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { Dialect } from "../contract/dialect.ts";
+import type { CopyColumn } from "../contract/scan.ts";
+import type { ColumnInfo, TableInfo } from "../contract/table.ts";
 import { copyColumnOf, copyLinesOf } from "../copy-pipe.ts";
 import type { Attempt } from "./attempt.ts";
 import { changeModeOf, isTemplated, writesColumns } from "./mode.ts";

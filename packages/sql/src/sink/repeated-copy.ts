@@ -1,7 +1,7 @@
 import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import { earlierRowsWarning, findsEarlierRows } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { invalidConfig } from "../errors.ts";
 import type { TableName } from "../options/table-name.ts";
 import { lacksRows } from "./emptiness.ts";

@@ -1,5 +1,5 @@
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { errors } from "../errors.ts";
 import { followsSourceTables } from "./mode.ts";
 import type { TableName } from "../options/table-name.ts";

@@ -9,7 +9,7 @@ import {
   wrapPublisher,
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import type { TableName } from "../options/table-name.ts";
 import type { ManagedTable } from "./managed-table.ts";
 import type { PositionStore } from "./position/position-store.ts";

@@ -2,7 +2,7 @@ import { countUpTo } from "./selection.ts";
 import type { BacklogContext, OpenContext, Shared, SourceBacklog } from "@mqb/sdk";
 import { type BacklogProbe, backlogProbe, MAX_COUNTED } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { driverFor, openDatabase } from "../connection/database.ts";
 import { mayScanCursor } from "./open-input.ts";
 import { isQueue } from "../statement/select.ts";

@@ -1,4 +1,5 @@
-import type { SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { errors, notImplemented } from "../errors.ts";
 import type { TableName } from "../options/table-name.ts";
 

@@ -4,7 +4,8 @@ import type { InputCapabilities } from "@mqb/sdk";
 import { isRoutePosition } from "@mqb/sdk/commands";
 import { SOURCE_SNAPSHOT } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { ChangeCapture, ChangeSettings, SqlDriver } from "../contract.ts";
+import type { ChangeCapture, ChangeSettings } from "../contract/change-capture.ts";
+import type { SqlDriver } from "../contract/driver.ts";
 import { driverFor } from "../connection/database.ts";
 import { invalidConfig } from "../errors.ts";
 

@@ -1,5 +1,6 @@
 import { kindOf, sleep, systemClock } from "@mqb/core/plugin";
-import type { Claim, ColumnInfo, SqlQueue } from "../contract.ts";
+import type { Claim, SqlQueue } from "../contract/queue.ts";
+import type { ColumnInfo } from "../contract/table.ts";
 import { errors } from "../errors.ts";
 
 const MAX_ATTEMPTS = 5;

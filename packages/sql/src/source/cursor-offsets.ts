@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import type { MessageBatch, SourcePartition } from "@mqb/sdk";
 import { type BatchPositions, splitPosition } from "@mqb/sdk/unstable";
-import type { ColumnInfo, TableInfo } from "../contract.ts";
+import type { ColumnInfo, TableInfo } from "../contract/table.ts";
 import { invalidConfig } from "../errors.ts";
 import { findColumn, isUnique, positionValues } from "./keyset.ts";
 

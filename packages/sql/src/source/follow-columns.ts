@@ -1,4 +1,4 @@
-import type { PreparedPages } from "../contract.ts";
+import type { PreparedPages } from "../contract/pages.ts";
 
 /**
  * Prepares the pages again after a migration, so that a running cursor does not omit a new column.

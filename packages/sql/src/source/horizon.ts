@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "@mqb/core/plugin";
-import type { Blocker, Fence, Fences, PreparedPages } from "../contract.ts";
+import type { Blocker, Fence, Fences, PreparedPages } from "../contract/pages.ts";
 import { errors } from "../errors.ts";
 
 interface Pending {

@@ -1,6 +1,7 @@
 import { tryParseJson } from "@mqb/core/plugin";
 import { keyNames } from "../options/config.ts";
-import type { ColumnInfo, PageSource, TableInfo } from "../contract.ts";
+import type { PageSource } from "../contract/pages.ts";
+import type { ColumnInfo, TableInfo } from "../contract/table.ts";
 import { errors } from "../errors.ts";
 
 /** Finds a column by its exact name, or else ignoring case. */

@@ -1,7 +1,8 @@
 import type { ConnectorContext, CursorReader } from "@mqb/sdk";
 import { withNullRows } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { driverFor, settingsOf } from "../connection/database.ts";
 import { valueOptionsOf } from "../options/value-format.ts";
 import { findColumn } from "./keyset.ts";

@@ -1,5 +1,6 @@
 import type { SqlxConfig } from "../options/config.ts";
-import type { ScanOrder, ScanSource, TableInfo } from "../contract.ts";
+import type { ScanOrder, ScanSource } from "../contract/scan.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { invalidConfig } from "../errors.ts";
 import { cursorColumns, findColumn } from "./keyset.ts";
 import { andWhere } from "./selection.ts";

@@ -1,6 +1,7 @@
 import type { CursorReader, OpenContext } from "@mqb/sdk";
 import { type OpenPass, OverlappingCursor } from "@mqb/sdk/tables";
-import type { PreparedPages, TableInfo } from "../contract.ts";
+import type { PreparedPages } from "../contract/pages.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { findColumn } from "./keyset.ts";
 import { fractionDigitsOf, UnixTimeCursor } from "./unix-time.ts";
 

@@ -4,7 +4,8 @@ import { compileFields, type FieldFinder, FieldKind, numberText, readString } fr
 import type { MessageBatch, Metadata, Page } from "@mqb/sdk";
 import { JSON_NULLS, type PassRows, type PassStart } from "@mqb/sdk/tables";
 import { NO_POSITIONS } from "@mqb/sdk/unstable";
-import type { PreparedPages, RowPage } from "../contract.ts";
+import type { PreparedPages } from "../contract/pages.ts";
+import type { RowPage } from "../contract/scan.ts";
 import { errors } from "../errors.ts";
 import { CURSOR_KEY, TABLE_KEY } from "../metadata.ts";
 import type { Warnings } from "../sink/warnings.ts";

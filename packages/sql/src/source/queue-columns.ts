@@ -1,6 +1,7 @@
 import type { ConnectorContext, Metadata } from "@mqb/sdk";
 import type { SqlxConfig } from "../options/config.ts";
-import type { PreparedPages, SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { PreparedPages } from "../contract/pages.ts";
 import type { TableName } from "../options/table-name.ts";
 import { valueOptionsOf } from "../options/value-format.ts";
 import { type ColumnMetadata, columnMetadata } from "./column-metadata.ts";

@@ -8,7 +8,8 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import type { SqlxConfig } from "../options/config.ts";
-import type { Claim, SqlDatabase, SqlQueue } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { Claim, SqlQueue } from "../contract/queue.ts";
 import { driverFor } from "../connection/database.ts";
 import { checkQueueFormat } from "../queue-format.ts";
 import { parseTableName, type TableName } from "../options/table-name.ts";

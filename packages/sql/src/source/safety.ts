@@ -2,7 +2,9 @@
 import type { ConnectorContext } from "@mqb/sdk";
 import { awaitsNewRows, isRandomUuid } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../options/config.ts";
-import type { Fence, Fences, PreparedPages, SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { Fence, Fences, PreparedPages } from "../contract/pages.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { invalidConfig } from "../errors.ts";
 import { lagFences } from "./horizon.ts";
 import { positionValues } from "./keyset.ts";

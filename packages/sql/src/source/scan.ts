@@ -1,7 +1,8 @@
 import { slabBatch } from "@mqb/core/unstable";
 import type { Logger, Metadata } from "@mqb/sdk";
 import { JSON_NULLS, type ScanPage, type ScanReader } from "@mqb/sdk/tables";
-import type { CopyPage, PipedScan, PreparedScan, RowPage, SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { CopyPage, PipedScan, PreparedScan, RowPage } from "../contract/scan.ts";
 import { CopyBatch, linesOf } from "../copy-pipe.ts";
 import { toDescription } from "../connection/database.ts";
 import { Warnings } from "../sink/warnings.ts";

@@ -2,7 +2,8 @@
 import { codeOf } from "@mqb/sdk";
 import { isError } from "@mqb/sdk/unstable";
 import { keyNames, type SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase, TableInfo } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { errors } from "../errors.ts";
 import { valueOptionsOf } from "../options/value-format.ts";
 import { findColumn } from "./keyset.ts";

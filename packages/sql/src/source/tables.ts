@@ -2,7 +2,7 @@
 import type { Logger } from "@mqb/sdk";
 import { CHANGE_METADATA, type ScanReader } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { toDescription } from "../connection/database.ts";
 import { errors, invalidConfig, notImplemented } from "../errors.ts";
 import { quoteIdentifier } from "../options/table-name.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { errors } from "../errors.ts";
 import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";

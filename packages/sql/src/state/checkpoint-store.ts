@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { errors } from "../errors.ts";
 import { quoteIdentifier } from "../options/table-name.ts";
 import { chunks, placeholders } from "./batches.ts";

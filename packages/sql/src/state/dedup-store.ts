@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
-import type { SqlDatabase, SqlValue } from "../contract.ts";
+import type { SqlDatabase, SqlValue } from "../contract/database.ts";
 import { errors } from "../errors.ts";
 import { quoteIdentifier } from "../options/table-name.ts";
 import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";

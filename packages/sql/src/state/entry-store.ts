@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, StateEntry, StateWrite, WriteResult } from "@mqb/core/plugin";
-import type { SqlDatabase, SqlValue } from "../contract.ts";
+import type { SqlDatabase, SqlValue } from "../contract/database.ts";
 import { quoteIdentifier } from "../options/table-name.ts";
 import { chunks, groupsOf, inKeyOrder, placeholders } from "./batches.ts";
 import { deleteRows, type Execute, type Groups, TableStore } from "./table-store.ts";

@@ -1,7 +1,7 @@
 import type { Clock, StateEntry, StateStore, StateWrite, WriteResult } from "@mqb/core/plugin";
 import { errors as commonErrors, systemClock } from "@mqb/sdk";
 import { within } from "@mqb/sdk/unstable";
-import type { SqlDatabase } from "../contract.ts";
+import type { SqlDatabase } from "../contract/database.ts";
 import { chunks, placeholders, retryOnConflict, withCurrent } from "./batches.ts";
 
 export type Execute = SqlDatabase["execute"];

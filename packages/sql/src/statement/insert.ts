@@ -1,4 +1,4 @@
-import type { InsertPlan, StatementPieces } from "../contract.ts";
+import type { InsertPlan, StatementPieces } from "../contract/statements.ts";
 import { parseTableName } from "../options/table-name.ts";
 import type { Statement } from "./parse.ts";
 

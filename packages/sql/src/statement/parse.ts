@@ -1,5 +1,5 @@
 import { parseTemplate, type TokenSource } from "@mqb/sdk/unstable";
-import type { StatementPieces } from "../contract.ts";
+import type { StatementPieces } from "../contract/statements.ts";
 import { invalidConfig } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 

@@ -1,5 +1,6 @@
 import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDriver, TableInfo } from "../contract.ts";
+import type { SqlDriver } from "../contract/driver.ts";
+import type { TableInfo } from "../contract/table.ts";
 import { errors, invalidConfig, notImplemented } from "../errors.ts";
 import { sqlSegments } from "./lexer.ts";
 

@@ -1,6 +1,6 @@
 import { describeError } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import type { TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { ColumnMap } from "../rows/column-map.ts";
 import type { Change, Row, Write } from "./change-reader.ts";

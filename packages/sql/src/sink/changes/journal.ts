@@ -1,6 +1,8 @@
 import { hash, randomUUID } from "node:crypto";
 import { codeOf, describeError, type Logger, StoredFormat } from "@mqb/sdk";
-import type { KeyedTable, SqlDatabase, TableInfo, TableTransaction } from "../../contract.ts";
+import type { SqlDatabase } from "../../contract/database.ts";
+import type { KeyedTable, TableTransaction } from "../../contract/keyed-table.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { chunks } from "../../state/batches.ts";
 import type { TableName } from "../../options/table-name.ts";

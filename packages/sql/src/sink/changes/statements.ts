@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Bound, ColumnInfo, KeyedTable, Sql, TableInfo, TableTransaction } from "../../contract.ts";
+import type { KeyedTable, Sql, TableTransaction } from "../../contract/keyed-table.ts";
+import type { Bound } from "../../contract/statements.ts";
+import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { chunks } from "../../state/batches.ts";
 import type { Change, Row, Write } from "./change-reader.ts";

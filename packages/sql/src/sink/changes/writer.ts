@@ -1,6 +1,7 @@
 import type { MessageBatch, OpenContext } from "@mqb/sdk";
 import { CHANGE_METADATA, readChangeEvent } from "@mqb/sdk/tables";
-import type { ColumnInfo, SqlConnection } from "../../contract.ts";
+import type { SqlConnection } from "../../contract/database.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import type { Attempt } from "../attempt.ts";
 import type { CopyPipe } from "../pipe.ts";

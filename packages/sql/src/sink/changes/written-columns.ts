@@ -1,6 +1,6 @@
 import { codeOf, describeError, type Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract/database.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../options/table-name.ts";
 import type { ManagedTable } from "../managed-table.ts";

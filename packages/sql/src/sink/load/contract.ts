@@ -1,6 +1,7 @@
 import type { MessageBatch, Outcome } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import type { SqlConnection, TableInfo } from "../../contract.ts";
+import type { SqlConnection } from "../../contract/database.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import type { TableName } from "../../options/table-name.ts";
 
 export interface LoadOptions {

@@ -1,5 +1,6 @@
 import { describeError, kindOf, type MessageBatch, type Outcome, type Publisher } from "@mqb/sdk";
-import type { SqlConnection, SqlDatabase, TableInfo } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract/database.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import type { TableName } from "../../options/table-name.ts";
 import type { TableLoad } from "./contract.ts";

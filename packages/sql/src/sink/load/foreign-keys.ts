@@ -1,9 +1,9 @@
-import type { SqlDatabase } from "../../contract.ts";
+import type { SqlDatabase } from "../../contract/database.ts";
 import { textRows } from "../../connection/database.ts";
 import { notImplemented } from "../../errors.ts";
 import { isAmong, type TableName } from "../../options/table-name.ts";
 
-declare module "../../contract.ts" {
+declare module "../../contract/dialect.ts" {
   interface Dialect {
     /** Lists the foreign keys of all tables. A load of several tables needs it. */
     listForeignKeys?(database: SqlDatabase): Promise<ListedForeignKey[]>;

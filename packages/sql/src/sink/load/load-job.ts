@@ -2,7 +2,8 @@ import { hash, randomBytes } from "node:crypto";
 import { kindOf, sleep } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { creationLog } from "@mqb/sdk/unstable";
-import type { SqlConnection, TableInfo } from "../../contract.ts";
+import type { SqlConnection } from "../../contract/database.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { ROUTE_SOURCE } from "../../route-source.ts";
 import type { TableName } from "../../options/table-name.ts";
@@ -12,7 +13,7 @@ import { TableDdl } from "../schema/ddl.ts";
 import { allowingNulls } from "../values/unstorable.ts";
 import type { ForeignKey, LoadOptions, LoadPlan, TableChanges } from "./contract.ts";
 
-declare module "../../contract.ts" {
+declare module "../../contract/database.ts" {
   interface SqlDatabase {
     /** Prepares a load on `job.connection`, and may leave a transaction open. */
     startLoad(job: LoadJob): Promise<LoadPlan>;

@@ -15,7 +15,7 @@ import {
 } from "@mqb/sdk";
 import { Coverage, changeErrors, NO_POSITIONS } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../../options/config.ts";
-import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract/database.ts";
 import { errors, invalidConfig } from "../../errors.ts";
 import { parseTableName, type TableName } from "../../options/table-name.ts";
 import { changeModeOf, isTemplated, logsChanges, storedPositionsOf } from "../mode.ts";

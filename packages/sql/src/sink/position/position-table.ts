@@ -1,7 +1,7 @@
 import { hash, randomUUID } from "node:crypto";
 import { codeOf, errors as commonErrors, describeError, kindOf, orAborted, systemClock } from "@mqb/sdk";
 import { Coverage, within } from "@mqb/sdk/unstable";
-import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract/database.ts";
 import { errors, notImplemented } from "../../errors.ts";
 import type { TableName } from "../../options/table-name.ts";
 import { quoteString } from "../../options/table-name.ts";

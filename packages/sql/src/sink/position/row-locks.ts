@@ -1,6 +1,6 @@
-import type { SqlConnection, SqlValue } from "../../contract.ts";
+import type { SqlConnection, SqlValue } from "../../contract/database.ts";
 
-declare module "../../contract.ts" {
+declare module "../../contract/dialect.ts" {
   interface Dialect {
     /** Without it, a sink stores no positions, and so supports neither `exactly_once` nor change events. */
     readonly positionLocks?: RowLocks;

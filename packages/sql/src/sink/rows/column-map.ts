@@ -1,5 +1,5 @@
 import { shortenName } from "@mqb/sdk/unstable";
-import type { ColumnInfo } from "../../contract.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
 import type { Shape } from "./members.ts";
 
 /** The column for a field with an empty name, such as the index that pandas and R write to a CSV file. */

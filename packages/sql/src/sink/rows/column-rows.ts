@@ -1,6 +1,7 @@
 import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, ColumnInfo, PreparedInsert } from "../../contract.ts";
+import type { Bound, PreparedInsert } from "../../contract/statements.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import type { Mapping } from "./column-map.ts";
 import { Groups, type PendingGroup, type Statement, unambiguousKeys } from "./groups.ts";

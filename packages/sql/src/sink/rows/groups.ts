@@ -1,4 +1,5 @@
-import type { Bound, BulkWriter, ColumnInfo, PreparedInsert, TableInfo } from "../../contract.ts";
+import type { Bound, BulkWriter, PreparedInsert } from "../../contract/statements.ts";
+import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 
 /** The insert or upsert for one set of columns. */
 export interface Statement {

@@ -1,7 +1,7 @@
 import { type BatchFields, compileBatchFields, FieldKind, readString } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { MessageBatch } from "@mqb/sdk";
-import type { Kind } from "../../contract.ts";
+import type { Kind } from "../../contract/statements.ts";
 import { payloadAt } from "./rows.ts";
 
 const QUOTE = 0x22;

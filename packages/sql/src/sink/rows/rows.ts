@@ -1,5 +1,5 @@
 import type { MessageBatch } from "@mqb/core/plugin";
-import type { Bound, BulkWriter, Encoder, Kind, PreparedInsert, ValueWriter } from "../../contract.ts";
+import type { Bound, BulkWriter, Encoder, Kind, PreparedInsert, ValueWriter } from "../../contract/statements.ts";
 
 /** Encoded rows that one prepared statement writes. */
 export interface RowGroup {

@@ -1,6 +1,8 @@
 import { kindOf } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
-import type { Dialect, SchemaDialect, SqlDatabase } from "../../contract.ts";
+import type { SqlDatabase } from "../../contract/database.ts";
+import type { Dialect } from "../../contract/dialect.ts";
+import type { SchemaDialect } from "../../contract/schema-dialect.ts";
 import { errors } from "../../errors.ts";
 import { DDL_LOCK_TIMEOUT_SECS } from "../../connection/locks.ts";
 import { qualifiedName, type TableName } from "../../options/table-name.ts";

@@ -12,7 +12,7 @@ import {
   type TableDescription,
 } from "@mqb/sdk/tables";
 import { isOpenEnded, listsAllFields } from "@mqb/sdk/unstable";
-import type { SchemaDialect } from "../../contract.ts";
+import type { SchemaDialect } from "../../contract/schema-dialect.ts";
 import { errors } from "../../errors.ts";
 import { type ColumnMap, shortColumnName } from "../rows/column-map.ts";
 import { isLoad, isTemplated } from "../mode.ts";

@@ -1,7 +1,8 @@
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { type ColumnType, INFERRED_TYPES, type StringRule } from "@mqb/sdk/tables";
-import type { ColumnInfo, Kind, TableInfo } from "../../contract.ts";
+import type { Kind } from "../../contract/statements.ts";
+import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { ColumnMap } from "../rows/column-map.ts";
 import { kindAt, Members, type Shape } from "../rows/members.ts";
 import { payloadAt } from "../rows/rows.ts";

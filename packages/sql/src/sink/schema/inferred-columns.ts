@@ -1,7 +1,7 @@
 import { FieldKind } from "@mqb/json";
 import { codeOf, describeError, kindOf, type MessageBatch } from "@mqb/sdk";
 import { type ColumnType, fitsInferred, InferredType } from "@mqb/sdk/tables";
-import type { ColumnInfo, TableInfo } from "../../contract.ts";
+import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { ColumnMap } from "../rows/column-map.ts";
 import type { TableDdl } from "./ddl.ts";

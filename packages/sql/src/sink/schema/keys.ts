@@ -1,4 +1,4 @@
-import type { TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract/table.ts";
 
 export function sameNames(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((name) => b.includes(name));

@@ -1,4 +1,4 @@
-import type { SchemaDialect } from "../../contract.ts";
+import type { SchemaDialect } from "../../contract/schema-dialect.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../rows/column-map.ts";
 
 /** Returns why the database would reject or shorten the name of a table or column. */

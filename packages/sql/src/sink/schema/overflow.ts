@@ -1,6 +1,6 @@
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
-import type { Dialect } from "../../contract.ts";
+import type { Dialect } from "../../contract/dialect.ts";
 import { Members } from "../rows/members.ts";
 import { payloadAt } from "../rows/rows.ts";
 import { digitsOf } from "../values/values.ts";

@@ -1,7 +1,7 @@
 import { codeOf, describeError } from "@mqb/sdk";
 import type { ColumnDescription } from "@mqb/sdk/tables";
 import { isOpenEnded } from "@mqb/sdk/unstable";
-import type { TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { ColumnMap, UNNAMED_COLUMN } from "../rows/column-map.ts";
 import type { TableFields } from "./fields.ts";

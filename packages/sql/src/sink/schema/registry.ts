@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { codeOf, StoredFormat } from "@mqb/sdk";
 import type { ColumnType } from "@mqb/sdk/tables";
-import type { SqlConnection, SqlDatabase } from "../../contract.ts";
+import type { SqlConnection, SqlDatabase } from "../../contract/database.ts";
 import { errors } from "../../errors.ts";
 import { chunks, placeholders } from "../../state/batches.ts";
 import type { TableName } from "../../options/table-name.ts";

@@ -1,7 +1,8 @@
 import type { OpenContext } from "@mqb/sdk";
 import type { ChangeMode, ColumnType, InferredType } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../../options/config.ts";
-import type { Dialect, SqlDatabase } from "../../contract.ts";
+import type { SqlDatabase } from "../../contract/database.ts";
+import type { Dialect } from "../../contract/dialect.ts";
 import type { TableName } from "../../options/table-name.ts";
 import type { ManagedTable } from "../managed-table.ts";
 

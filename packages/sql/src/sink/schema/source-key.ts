@@ -1,6 +1,6 @@
 import { checkUniqueId, type TableDescription } from "@mqb/sdk/tables";
 import { keyNames } from "../../options/config.ts";
-import type { TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { ColumnMap } from "../rows/column-map.ts";
 import type { SchemaSetup } from "./setup.ts";
 

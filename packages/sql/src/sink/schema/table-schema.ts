@@ -1,6 +1,6 @@
 import { errors as commonErrors, type MessageBatch, Mutex } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
-import type { TableInfo } from "../../contract.ts";
+import type { TableInfo } from "../../contract/table.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
 import { hasChangeEvents } from "../changes/writer.ts";

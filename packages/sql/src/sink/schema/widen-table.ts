@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/sdk";
 import type { ColumnDescription } from "@mqb/sdk/tables";
 import { creationLog } from "@mqb/sdk/unstable";
-import type { ColumnInfo, TableInfo } from "../../contract.ts";
+import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { ColumnMap } from "../rows/column-map.ts";
 import type { TableDdl } from "./ddl.ts";
 import type { TableFields } from "./fields.ts";

@@ -14,7 +14,8 @@ import {
   writeJson,
 } from "@mqb/json";
 import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
-import type { ColumnInfo, Kind } from "../../contract.ts";
+import type { Kind } from "../../contract/statements.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { kindAt } from "../rows/members.ts";
 import { type Field, quoteLongNumbers, readText, stringField, trailingSpaces } from "./values.ts";

@@ -7,7 +7,7 @@ import {
   toInferredValue,
   unixTimeHint,
 } from "@mqb/sdk/tables";
-import type { Coercion, ColumnInfo } from "../../contract.ts";
+import type { Coercion, ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import { BOOLEANS, type Converter, castByKind, castFor, hexCast, type SourceType, storageOf } from "./cast.ts";
 import { isInteger } from "../rows/row-text.ts";

@@ -3,7 +3,9 @@ import { FieldKind, isJsonArray, isJsonObject, type JsonValue, parseJson, readSt
 import { describeError, kindOf } from "@mqb/sdk";
 import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
 import type { SqlxConfig } from "../../options/config.ts";
-import type { ColumnInfo, Dialect, Kind } from "../../contract.ts";
+import type { Dialect } from "../../contract/dialect.ts";
+import type { Kind } from "../../contract/statements.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import type { BatchWriter } from "../attempt.ts";
 import type { ColumnMap } from "../rows/column-map.ts";

@@ -1,5 +1,6 @@
 import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
-import type { Coercion, ColumnInfo, Kind } from "../../contract.ts";
+import type { Kind } from "../../contract/statements.ts";
+import type { Coercion, ColumnInfo } from "../../contract/table.ts";
 import { errors, rejected } from "../../errors.ts";
 import { isInteger } from "../rows/row-text.ts";
 import type { Loss } from "../warnings.ts";
