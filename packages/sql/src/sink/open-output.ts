@@ -1,52 +1,33 @@
-import {
-  errors as commonErrors,
-  Destination,
-  kindOf,
-  type MessageBatch,
-  type OpenContext,
-  type Outcome,
-  type Publisher,
-  sessionKey,
-  wrapPublisher,
-} from "@mqb/sdk";
-import { CHANGE_METADATA, changeToApply, declareEmptiness, declareUpserts, isOneTimeCopy } from "@mqb/sdk/tables";
-import type { SqlxConfig } from "../options/config.ts";
-import type { SqlDatabase } from "../contract/database.ts";
-import type { Dialect } from "../contract/dialect.ts";
-import type { SchemaDialect } from "../contract/schema-dialect.ts";
-import { changeMetadata, offerCopyPipe } from "../copy-pipe.ts";
+import { type OpenContext, type Publisher, sessionKey } from "@mqb/sdk";
+import { declareEmptiness, declareUpserts } from "@mqb/sdk/tables";
 import { driverFor, openDatabase } from "../connection/database.ts";
-import { errors, invalidConfig, rejected } from "../errors.ts";
+import type { SqlDatabase } from "../contract/database.ts";
+import { offerCopyPipe } from "../copy-pipe.ts";
+import { invalidConfig } from "../errors.ts";
 import { tableLocation } from "../identity.ts";
+import type { SqlxConfig } from "../options/config.ts";
+import { parseTableName, type TableName, tryParseTableName } from "../options/table-name.ts";
 import { ROUTE_SOURCE } from "../route-source.ts";
-import { rejectShadowedTables } from "./shadowed-tables.ts";
 import { requireBoundColumns } from "./bound-fields.ts";
 import { lacksRows } from "./emptiness.ts";
-import { DatabaseLoad } from "./load/database-load.ts";
-import { loadedTable, loadPublisher, openLoad } from "./load/load-publisher.ts";
+import { loadOfTables } from "./load/load-of-tables.ts";
+import { loadedTable, openLoad } from "./load/load-publisher.ts";
 import { reportingLockWaits } from "./lock-status.ts";
 import { changeModeOf, followsSourceTables, isLoad, isTemplated, writesColumns } from "./mode.ts";
 import { openTable, type TableState, upsertsRows } from "./open-table.ts";
 import { offersCopyPipe } from "./pipe.ts";
 import { PositionStore } from "./position/position-store.ts";
-import type { SqlPublisher } from "./publisher.ts";
-import { rejectRepeatedCopy, warnOfRepeatedCopy } from "./repeated-copy.ts";
-import { RoutingPublisher, type RoutingSetup } from "./routing-publisher.ts";
-import { nameProblem } from "./schema/names.ts";
+import { rejectRepeatedCopy } from "./repeated-copy.ts";
+import { RoutingPublisher } from "./routing-publisher.ts";
 import { TableRegistry } from "./schema/registry.ts";
 import { SequenceReconciler } from "./sequences.ts";
+import { sequentialIfStopping } from "./sequential-publisher.ts";
+import { rejectShadowedTables } from "./shadowed-tables.ts";
+import { bySourceTable, byTemplate, type Routing, tableValidator } from "./table-routing.ts";
 import { ChangeSink, TABLE_SINKS, type TableSink } from "./table-sink.ts";
 import { TableVersions } from "./table-versions.ts";
-import { mirrorTableName, parseTableName, type TableName, tryParseTableName } from "../options/table-name.ts";
 
 const TABLE_STATES = sessionKey<Map<string, TableState>>("table states");
-/** A message must not be able to address system catalogs or mqb's own tables. */
-const RESERVED =
-  /^(?:pg_|information_schema$|sqlite_|mqb_(?:state|applied_changes|cursors_|positions|tables|load_|outbox_generations|rebuilt|switchovers))/i;
-
-type Routing = Pick<RoutingSetup, "resolve" | "expected" | "prepare" | "tableOf">;
-/** Returns why a message must not address a table. */
-type TableValidator = (name: TableName) => string | undefined;
 
 /** An upsert would leave each row as it is, and the relay would then delete its only copy. */
 function rejectOwnOutbox(config: SqlxConfig, context: OpenContext): void {
@@ -158,49 +139,6 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
   }
 }
 
-/** Returns the sink of `load_mode` for all tables of the input. */
-function loadOfTables(
-  config: SqlxConfig,
-  context: OpenContext,
-  database: SqlDatabase,
-  routing: RoutingSetup & { readonly finish: () => Promise<void> },
-  open: (table: TableName, connection: SqlDatabase) => SqlPublisher,
-): Publisher {
-  const load = new DatabaseLoad({
-    database,
-    tables: async () => (await routing.expected()).map(([table]) => table),
-    createTables: () => new RoutingPublisher(routing).flush(),
-    // The transaction may have locked the tables, so nothing else must look at them.
-    openTables: (connection, missing) =>
-      new RoutingPublisher({
-        ...routing,
-        open: (table) => open(table, connection),
-        expected: async () => [],
-        prepare: connection.hasTransactionalDdl ? routing.prepare : creatingFromRows(routing, missing),
-      }),
-  });
-  const { release, finish } = routing;
-  return loadPublisher(load, { config, context, target: database.target, release, finish });
-}
-
-/** Creates each of these tables from its first rows, outside the load's transaction, which DDL would commit in MySQL. */
-function creatingFromRows(routing: RoutingSetup, tables: readonly TableName[]): RoutingSetup["prepare"] {
-  const missing = new Set(tables.map(({ written }) => written));
-  return async (batch) => {
-    await routing.prepare?.(batch);
-    if (missing.size === 0) return;
-
-    const indices = Array.from({ length: batch.length }, (_, index) => index);
-    const targets = indices.map((index) => routing.resolve(batch, index));
-    for (const table of new Set(targets)) {
-      if (!missing.has(table.written)) continue;
-
-      const rows = indices.filter((index) => targets[index] === table);
-      if (await routing.open(table).prepare(batch.select(Uint32Array.from(rows)))) missing.delete(table.written);
-    }
-  };
-}
-
 function hasSeveralTables(config: SqlxConfig): boolean {
   return followsSourceTables(config) || isTemplated(config);
 }
@@ -209,143 +147,4 @@ function hasSeveralTables(config: SqlxConfig): boolean {
 function sharedVersions(config: SqlxConfig, { clock }: OpenContext, database: SqlDatabase): TableVersions | undefined {
   if (!hasSeveralTables(config)) return undefined;
   return new TableVersions((tables, signal) => database.schemaVersions(tables, signal), clock);
-}
-
-function tableValidator(dialect: SchemaDialect): TableValidator {
-  return ({ table, schema = table }) => {
-    if (RESERVED.test(table) || RESERVED.test(schema)) return "the name is reserved";
-    return nameProblem(table, dialect) ?? nameProblem(schema, dialect);
-  };
-}
-
-function bySourceTable(
-  config: SqlxConfig,
-  context: OpenContext,
-  registry: TableRegistry,
-  dialect: Dialect,
-  target: string,
-  validate: TableValidator,
-): Routing {
-  const mode = changeModeOf(config, context);
-  const hasSchemas = dialect.namespaces === "schemas" && config.schema == null;
-  const tables = new Map<string, TableName>();
-  const sources = new Map<string, string>();
-  // The tables of a CDC input are part of the configuration. With any other input, a sender chooses them.
-  const isForwarded = !context.routeInput?.changes || context.routeInput.forwardsChanges === true;
-  const keyOf = ({ written }: TableName): string =>
-    dialect.tableCase === "insensitive" ? written.toLowerCase() : written;
-  /** Without schemas, several source tables have one name. The first keeps the table, also after a restart. */
-  const claimTables = async (batch: MessageBatch): Promise<void> => {
-    for (let index = 0; index < batch.length; index++) {
-      const source = batch.metadata(index).get(CHANGE_METADATA.table);
-      if (source === undefined || tables.has(source)) continue;
-      const table = mirrorTableName(source, dialect, config.schema);
-      const key = keyOf(table);
-      if (sources.has(key) || validate(table) !== undefined) continue;
-      sources.set(key, await registry.claim({ ...table, table: key }, source));
-    }
-  };
-  const tableOf = (source: string | undefined): TableName => {
-    if (source === undefined) throw errors.NO_DESTINATION({ target });
-    let table = tables.get(source);
-    if (table) return table;
-    table = mirrorTableName(source, dialect, config.schema);
-    const reason = isForwarded ? validate(table) : undefined;
-    if (reason) throw invalidDestination(target, reason);
-    const key = keyOf(table);
-    const other = sources.get(key) ?? source;
-    if (other !== source && isForwarded)
-      throw invalidDestination(
-        target,
-        `${table.written} already receives the changes of ${other}, not of ${source}; set table to write them to this or another table`,
-      );
-    if (other !== source)
-      throw invalidConfig(`${other} and ${source} would both be written to the table ${table.written} of ${target}`, {
-        hint:
-          config.schema == null
-            ? "mirror each schema into a database of its own"
-            : "remove schema from the target, or exclude one of the tables, as in tables=*.*,!SCHEMA.TABLE",
-      });
-    sources.set(key, source);
-    tables.set(source, table);
-    return table;
-  };
-  return {
-    tableOf,
-    prepare: isForwarded && mode === "apply" && !hasSchemas ? claimTables : undefined,
-    resolve(batch, index) {
-      const metadata = changeMetadata(batch, index);
-      if (mode === "reject") changeToApply(metadata, mode);
-      const source = metadata.get(CHANGE_METADATA.table);
-      if (source !== undefined) return tableOf(source);
-      throw invalidDestination(target, `it has no metadata ${CHANGE_METADATA.table}, and table is not set`);
-    },
-    expected: async () =>
-      (isForwarded ? [] : await context.tables.describeInput()).map((description) => [
-        tableOf(description.name),
-        description,
-      ]),
-  };
-}
-
-function invalidDestination(target: string, reason: string): Error {
-  return rejected(`the message names no valid table of ${target}: ${reason}`);
-}
-
-function byTemplate(
-  config: SqlxConfig,
-  context: OpenContext,
-  database: SqlDatabase,
-  validate: TableValidator,
-): Routing {
-  const template = config.table ?? "";
-  const { target } = database;
-  const literal = template.replace(/\$\{[^}]*\}/g, "x");
-  // The name of a source table includes its schema. Any other value must stay within the schema of the template.
-  const mayQualify = template.includes(`\${metadata:${CHANGE_METADATA.table}}`) || literal.includes(".");
-  const destination = new Destination(template, { clock: context.clock, target }, (name) => {
-    const table = tryParseTableName(name);
-    if (!table || (table.schema !== undefined && !mayQualify)) return "a value contains a dot or a quote";
-    return validate(table);
-  });
-  const resolve: Routing["resolve"] = (batch, index) => parseTableName(destination.resolve(batch, index), "table");
-  return {
-    resolve,
-    prepare: isOneTimeCopy(context)
-      ? (batch) => warnOfRepeatedCopy({ config, context, database }, batch, resolve)
-      : undefined,
-    expected: async () => [],
-  };
-}
-
-/**
- * Extends `OpenContext.stopsAtFailure` to concurrent batches. A source with a position redelivers every batch after a
- * failed row, so the next run would collide with the rows of those that had already been inserted.
- */
-function sequentialIfStopping(inner: Publisher, context: OpenContext, target: string): Publisher {
-  const { stopsAtFailure, routeInput, declared, accounting } = context;
-  if (!stopsAtFailure || !routeInput?.orderedCommit || declared?.ordered || declared?.idempotent) return inner;
-  let previous: Promise<unknown> = Promise.resolve();
-  let hasStopped = false;
-  return wrapPublisher(inner, {
-    send(batch, signal) {
-      // A route continues after an invalid message of a quorum queue, but its source opens after this target.
-      if (!accounting.stopsAtInvalid()) return inner.send(batch, signal);
-
-      const sending = previous.then(async () => {
-        if (hasStopped) throw commonErrors.NOT_ATTEMPTED({ target });
-        const outcomes = await inner.send(batch, signal);
-        hasStopped = outcomes?.some(isInvalid) ?? false;
-        return outcomes;
-      });
-      previous = sending.catch((error: unknown) => {
-        hasStopped ||= kindOf(error, "retryable") !== "retryable";
-      });
-      return sending;
-    },
-  });
-}
-
-function isInvalid(outcome: Outcome): boolean {
-  return outcome.type === "failed" && kindOf(outcome.error, "retryable") === "permanent";
 }
