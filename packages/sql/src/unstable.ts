@@ -40,7 +40,7 @@ export type { LoadJob } from "./sink/load/load-job.ts";
 export { beginLoad } from "./sink/load/table-load.ts";
 export type { ManagedTable } from "./sink/managed-table.ts";
 export { followsSourceTables } from "./sink/mode.ts";
-export type { TableSetup } from "./sink/open-table.ts";
+export type { TableSetup } from "./sink/table-setup.ts";
 export { PositionTable } from "./sink/position/position-table.ts";
 export { writeUncovered } from "./sink/position/positioned-write.ts";
 export { POSITION_SQL, POSITIONS_TABLE, type RowLocks, STANDARD_ROW_LOCKS } from "./sink/position/row-locks.ts";

@@ -8,7 +8,7 @@ import { errors } from "../../errors.ts";
 import { ROUTE_SOURCE } from "../../route-source.ts";
 import type { TableName } from "../../options/table-name.ts";
 import { UNNAMED_COLUMN } from "../rows/column-map.ts";
-import type { TableSetup } from "../open-table.ts";
+import type { TableSetup } from "../table-setup.ts";
 import { TableDdl } from "../schema/ddl.ts";
 import { allowingNulls } from "../values/unstorable.ts";
 import type { ForeignKey, LoadOptions, LoadPlan, TableChanges } from "./contract.ts";

@@ -14,7 +14,8 @@ import { insertedColumns } from "../../statement/insert.ts";
 import { parseStatement } from "../../statement/parse.ts";
 import { parseTableName } from "../../options/table-name.ts";
 import { reportingLockWaits } from "../lock-status.ts";
-import { openTable, type TableSetup } from "../open-table.ts";
+import { openTable } from "../open-table.ts";
+import type { TableSetup } from "../table-setup.ts";
 import type { TableLoad } from "./contract.ts";
 import { beginLoad } from "./table-load.ts";
 

@@ -2,7 +2,8 @@ import { describeError, kindOf, type MessageBatch, type Outcome } from "@mqb/sdk
 import type { SqlxConfig } from "../../options/config.ts";
 import { errors } from "../../errors.ts";
 import { writesColumns } from "../mode.ts";
-import { openTable, type TableSetup, type TableState } from "../open-table.ts";
+import { openTable } from "../open-table.ts";
+import type { TableSetup, TableState } from "../table-setup.ts";
 import type { SqlPublisher } from "../publisher.ts";
 import { TableDdl } from "../schema/ddl.ts";
 import { allowingNulls } from "../values/unstorable.ts";
