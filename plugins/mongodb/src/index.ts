@@ -154,7 +154,7 @@ async function probe(context: ProbeContext & ClientContext<Config, MongoClient>)
   await collection.findOne({}, { projection: { _id: 1 }, raw: true });
   if (side === "input" && modeOf(config) === "delete") await collection.deleteOne({ $expr: false });
   if (side === "input" && usesChangeStream(config))
-    await (await import("./capture.ts")).currentToken(collection, config);
+    await (await import("./capture/resume-token.ts")).currentToken(collection, config);
   const exists = await db.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray();
   return [
     { check: "permissions", ok: true, detail: `may read ${target}` },

@@ -61,7 +61,7 @@ function capture(): Source<Config, MongoClient> {
     },
     async open(context, position, partition) {
       hidesKeys = () => !isStoredInSource(context.config) && ChangeStep.hidesKeys(context);
-      return (await import("./capture.ts")).openCapture(context, position, checkpoint, partition);
+      return (await import("./capture/open.ts")).openCapture(context, position, checkpoint, partition);
     },
   });
 }

@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import * as capture from "../src/capture.ts";
+import * as capture from "../src/capture/open.ts";
 import { testBridge, testCollection, testDatabase } from "./servers.ts";
 
 const db = testDatabase();
