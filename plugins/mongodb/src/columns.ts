@@ -27,6 +27,14 @@ const NANOS_PER_MS = 1_000_000n;
 const { DOUBLE, INTEGER } = INFERRED_TYPES;
 const DECIMAL: ColumnType = { kind: "decimal" };
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/**
+ * These test for the spellings that become a Date in an `_id`. Stored documents have any other spelling as a string, so
+ * converting it would add a second document for the same row.
+ */
+const DATE_KEYS: Partial<Record<ColumnType["kind"], RegExp>> = {
+  date: /^[+-]?\d+-\d\d-\d\d(?: BC)?$/,
+  timestamp: /^[+-]?\d+-\d\d-\d\d[T ]\d\d:\d\d(?::[0-5]\d(?:\.\d+)?)?(?:Z|[+-][\d:]+)?(?: BC)?$/,
+};
 
 /** The name of the field that holds the exact value of a rounded one. */
 export const exactName = (name: string): string => `${name}__exact`;
@@ -73,6 +81,8 @@ export class ColumnConverter {
   toKey(name: string, value: JsonValue): unknown {
     const column = this.columnOf(name, value);
     if (!column) return toBson(value);
+    if (typeof value === "string" && DATE_KEYS[column.type.kind]?.test(value) === false) return toBson(value);
+
     const converted = this.convert(column, value, false);
     return this.rounding === undefined ? converted : exactValue(column.type, value);
   }

@@ -1,6 +1,6 @@
 import { doubleText, JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import { batchStage, defineMiddleware, eachMessage, field, type Message, tryParseJson } from "@mqb/sdk";
-import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, readDateTime } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { type Scalar, TYPES_KEY, withTypes } from "./annotations.ts";
 
@@ -19,7 +19,8 @@ type Mode = Settings["mode"];
 const annotationsSchema = z.array(z.tuple([z.string(), z.string(), z.string()]));
 
 const NOT_FINITE = /^(?:NaN|-?Infinity)$/;
-const ZONED_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d)$/;
+/** Tests for the form that Extended JSON takes. A string in another form stays a string, even if it is a time. */
+const EXTENDED_JSON_DATE = /^\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d)$/;
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 export const extendedJson = defineMiddleware<Settings>({
@@ -91,8 +92,10 @@ function wrapString(text: string, type: string): JsonValue | undefined {
   if (type.startsWith("binData") && text.length % 2 === 0 && !/[^\da-f]/.test(text))
     return binary(text, type.slice(-2));
 
-  const ms = type === "date" && ZONED_TIME.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(ms)) return undefined;
+  if (type !== "date" || !EXTENDED_JSON_DATE.test(text)) return undefined;
+
+  const ms = readDateTime(text)?.epochMilliseconds;
+  if (ms === undefined) return undefined;
   return tagged("$date", ms < 0 ? tagged("$numberLong", String(ms)) : text);
 }
 

@@ -1,4 +1,5 @@
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { readDateTime } from "@mqb/sdk/tables";
 import { parseTemplate } from "@mqb/sdk/unstable";
 
 export const TOKEN = /\$\{(?:payload|metadata|message|gen):[^}]*\}/g;
@@ -24,7 +25,7 @@ function parseQuery(text: string): JsonValue {
     if (name !== undefined) return `"${name}"`;
     if (type === undefined) return token;
     if (type === "ObjectId") return `{"$oid":"${argument}"}`;
-    return `{"$date":"${argument!.replace(/^[\d-]+$/, "$&T00:00:00").replace(/T[\d:.]+$/, "$&Z")}"}`;
+    return `{"$date":"${readDateTime(argument!)?.toUtc().toString() ?? argument}"}`;
   });
   return parseJson(Buffer.from(json));
 }

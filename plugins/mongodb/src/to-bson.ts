@@ -7,6 +7,7 @@ import {
   parseJson,
   writeJson,
 } from "@mqb/json";
+import { readBase64, readDateTime } from "@mqb/sdk/tables";
 import { BSON, BSONType } from "mongodb";
 import type { BsonValue } from "./to-json.ts";
 
@@ -30,13 +31,15 @@ export type NumberStyle = "document" | "envelope";
 
 const INTEGER = /^(?:0|-?[1-9]\d*)$/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-const ZONED_TIME = /^\d{4}-\d\d-\d\dT[\d:]+(?:\.\d{1,3}0*)?(?:Z|[+-]\d\d:?\d\d)$/;
+/** Tests for the form that Extended JSON takes: a time with a zone, and no more than milliseconds. */
+const EXTENDED_JSON_DATE = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::[0-5]\d(?:\.\d{1,3}0*)?)?(?:Z|[+-]\d\d:?\d\d)$/;
 
 const matches = (pattern: RegExp, value: JsonValue | undefined): value is string =>
   typeof value === "string" && pattern.test(value);
 const isInteger = (bits: number, value: JsonValue | undefined): boolean =>
   matches(INTEGER, value) && value.length <= 20 && BigInt.asIntN(bits, BigInt(value)) === BigInt(value);
+const isBase64 = (value: JsonValue | undefined): boolean =>
+  typeof value === "string" && readBase64(value) !== undefined;
 const any = (): boolean => true;
 
 /** The Extended JSON wrappers by their field names, with checks for input that the library would alter silently. */
@@ -44,8 +47,11 @@ const WRAPPERS = new Map<string, (value: JsonValue | undefined) => boolean>([
   ["$numberInt", (value) => isInteger(32, value)],
   ["$numberLong", (value) => isInteger(64, value)],
   ["$numberDouble", (value) => matches(/^(?:-?Infinity|NaN|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$/, value)],
-  ["$date", (value) => typeof value !== "string" || ZONED_TIME.test(value)],
-  ["$binary", (value) => isJsonObject(value) && value.size === 2 && matches(BASE64, value.get("base64"))],
+  [
+    "$date",
+    (value) => typeof value !== "string" || (EXTENDED_JSON_DATE.test(value) && readDateTime(value) !== undefined),
+  ],
+  ["$binary", (value) => isJsonObject(value) && value.size === 2 && isBase64(value.get("base64"))],
   ...["$oid", "$numberDecimal", "$uuid", "$symbol", "$code", "$code,$scope"].map(
     (name) => [name, (value: unknown) => typeof value === "string"] as const,
   ),
