@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import type { MessageBatch, SourcePartition } from "@mqb/sdk";
+import { readDateTime } from "@mqb/sdk/tables";
 import { type BatchPositions, splitPosition } from "@mqb/sdk/unstable";
 import type { ColumnInfo, TableInfo } from "../contract/table.ts";
 import { invalidConfig } from "../errors.ts";
@@ -13,7 +14,13 @@ const FRACTION_DIGITS = 30;
 const HASH_DIGITS = 16;
 const HASH_BITS = BigInt(4 * HASH_DIGITS);
 const NUMBER = /^(-?\d{1,40})(?:\.(\d{1,30}))?$/;
-const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:Z|([+-]\d\d):?(\d\d)?)?)?$/;
+/**
+ * Tests for the spellings that are ranked as times. Any other is ranked by its bytes, even if `readDateTime` accepts it.
+ * Targets store the ranks, so a spelling that changed sides would make them skip or repeat rows.
+ */
+const RANKED_AS_TIME =
+  /^\d{4}-\d\d-(?:0[1-9]|[12]\d|3[01])(?:[T ]\d\d:\d\d:[0-5]\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?(?:\d\d)?)?)?$/;
+const DAY_NANOSECONDS = 86_400_000_000_000n;
 const ORDERED_KINDS: readonly unknown[] = ["integer", "decimal", "date", "timestamp"];
 const REMEDY = "use a unique integer or timestamp as cursor_column, or remove exactly_once and give the target a key";
 
@@ -111,7 +118,19 @@ function scaledNumber(value: string): bigint | undefined {
 
 /** Returns nanoseconds since 1970. */
 function scaledTime(value: string): bigint | undefined {
-  const [, date, time = "00:00:00", fraction = "", hours = "+00", minutes = "00"] = TIME.exec(value) ?? [];
-  const ms = Date.parse(`${date}T${time}${hours}:${minutes}`);
-  return Number.isNaN(ms) ? undefined : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, "0"));
+  if (!RANKED_AS_TIME.test(value)) return undefined;
+  return readDateTime(value)?.epochUnits(9) ?? scaledOverflow(value);
+}
+
+/**
+ * Ranks the times that MySQL or SQLite can hold and `readDateTime` rejects, as stored offsets have them: February 30 is a
+ * day in March, 24:00:00 is the next midnight, and the offset `+01:` is one hour.
+ */
+function scaledOverflow(value: string): bigint | undefined {
+  const [month, day, time] = [value.slice(0, 8), value.slice(8, 10), value.slice(10).replace(/:$/, "")];
+  const sameDayTime = time.replace(/^[T ]24:00:00/, "T00:00:00");
+  const daysAfterFirst = Number(day) - (sameDayTime === time ? 1 : 0);
+
+  const onFirstDay = readDateTime(`${month}01${sameDayTime}`);
+  return onFirstDay && onFirstDay.epochUnits(9) + BigInt(daysAfterFirst) * DAY_NANOSECONDS;
 }

@@ -1,17 +1,17 @@
 import type { CursorReader, OpenContext } from "@mqb/sdk";
-import { type OpenPass, OverlappingCursor } from "@mqb/sdk/tables";
+import { type OpenPass, OverlappingCursor, readDateTime, readUnixTime, type UnixTimeUnit } from "@mqb/sdk/tables";
 import type { PreparedPages } from "../contract/pages.ts";
 import type { TableInfo } from "../contract/table.ts";
 import { findColumn } from "./keyset.ts";
-import { fractionDigitsOf, UnixTimeCursor } from "./unix-time.ts";
+import { cursorUnitOf, UnixTimeCursor } from "./unix-time.ts";
 
 /** Exceeds a day plus the offset of any time zone. */
 const TWO_DAYS_MS = 2 * 86_400_000;
 
 /** How a cursor column stores its time. */
 export interface TimeColumn {
-  /** Set for a Unix time: 0 for seconds, 3 for milliseconds, and so on. */
-  readonly fractionDigits?: number;
+  /** Set for a Unix time. */
+  readonly unit?: UnixTimeUnit;
 }
 
 interface CursorSample {
@@ -33,23 +33,23 @@ export function timeColumnOf({ info, columns, kind, greatest }: CursorSample, no
   if (kind === "str" && columns.length === 1) return undefined;
 
   const isKey = info?.primaryKey?.length === 1 && info.primaryKey[0] === column?.name;
-  const fractionDigits = fractionDigitsOf(greatest, nowMs, isKey);
-  return fractionDigits === undefined ? undefined : { fractionDigits };
+  const unit = cursorUnitOf(greatest, nowMs, isKey);
+  return unit === undefined ? undefined : { unit };
 }
 
 /** Whether a time is long past, whatever its zone is and however wrong its writer's clock was. */
-export function isDaysOld(value: string, { fractionDigits }: TimeColumn, nowMs: number): boolean {
-  const date = value.slice(0, "2026-01-01".length);
-  const ms = fractionDigits === undefined ? Date.parse(date) : Number(value) / 10 ** (fractionDigits - 3);
-  return ms < nowMs - TWO_DAYS_MS;
+export function isDaysOld(value: string, { unit }: TimeColumn, nowMs: number): boolean {
+  // The date is enough, and an application may follow it with a zone in any spelling.
+  const time = unit === undefined ? readDateTime(value.slice(0, "2026-01-01".length)) : readUnixTime(value, unit);
+  return time !== undefined && time.epochMilliseconds < nowMs - TWO_DAYS_MS;
 }
 
 /** Returns a reader whose passes start 30 seconds before the position. */
 export function overlappingCursor(
-  { fractionDigits }: TimeColumn,
+  { unit }: TimeColumn,
   openPass: OpenPass,
   context: Pick<OpenContext, "clock" | "drain">,
 ): Pick<CursorReader, "read"> {
-  if (fractionDigits === undefined) return new OverlappingCursor(openPass, context);
-  return new UnixTimeCursor(fractionDigits, openPass, context);
+  if (unit === undefined) return new OverlappingCursor(openPass, context);
+  return new UnixTimeCursor(unit, openPass, context);
 }

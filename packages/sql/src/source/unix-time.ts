@@ -1,40 +1,41 @@
 import type { OpenContext, Page } from "@mqb/sdk";
-import { type OpenPass, OverlappingCursor } from "@mqb/sdk/tables";
+import {
+  DateTime,
+  type OpenPass,
+  OverlappingCursor,
+  readDateTime,
+  readUnixTime,
+  type UnixTimeUnit,
+  unixTimeUnit,
+} from "@mqb/sdk/tables";
 
-/** Seconds, milliseconds, microseconds and nanoseconds. */
-const FRACTION_DIGITS = [0, 3, 6, 9];
+const FRACTION_DIGITS: Readonly<Record<UnixTimeUnit, number>> = { s: 0, ms: 3, us: 6, ns: 9 };
 /** September 2001. */
-const MIN_EPOCH_SECS = 1e9;
-/** The end of the year 9999. */
-const MAX_EPOCH_SECS = 253_402_300_799;
-const DAY_SECS = 86_400;
-const YEAR_SECS = 365 * DAY_SECS;
+const MIN_EPOCH_MS = 1e12;
+const DAY_MS = 86_400_000;
+const YEAR_MS = 365 * DAY_MS;
 /** These match the value of a position, which its detail may follow. */
 const INTEGER = /^int:(\d+)/;
-const TIME = /^str:([\d-]+T[\d:]+)(?:\.(\d+))?/;
+const TIME = /^str:([\d-]+T[\d:.]+)/;
 
 /**
- * Returns the number of digits that follow the seconds, or `undefined` if the greatest value of a column is no Unix time.
+ * Returns the unit of a column, or `undefined` if its greatest value is no Unix time.
  * @param isKey An id can be as large as a Unix time, so a primary key counts only if its time is recent.
  */
-export function fractionDigitsOf(greatest: string, nowMs: number, isKey: boolean): number | undefined {
-  const now = nowMs / 1000;
-  const earliest = isKey ? now - YEAR_SECS : MIN_EPOCH_SECS;
-  return FRACTION_DIGITS.find((digits) => {
-    const seconds = Number(greatest) / 10 ** digits;
-    return seconds >= earliest && seconds <= now + DAY_SECS;
-  });
+export function cursorUnitOf(greatest: string, nowMs: number, isKey: boolean): UnixTimeUnit | undefined {
+  const unit = unixTimeUnit(Number(greatest));
+  const ms = readUnixTime(greatest, unit)?.epochMilliseconds;
+  const earliest = isKey ? nowMs - YEAR_MS : MIN_EPOCH_MS;
+  return ms !== undefined && ms >= earliest && ms <= nowMs + DAY_MS ? unit : undefined;
 }
 
 /** An `OverlappingCursor` over Unix times. That class sees ISO 8601, while queries and stored positions keep their integers. */
 export class UnixTimeCursor {
-  private readonly fractionDigits: number;
-  private readonly unitsPerSecond: bigint;
+  private readonly unit: UnixTimeUnit;
   private readonly cursor: OverlappingCursor;
 
-  constructor(fractionDigits: number, openPass: OpenPass, context: Pick<OpenContext, "clock" | "drain">) {
-    this.fractionDigits = fractionDigits;
-    this.unitsPerSecond = 10n ** BigInt(fractionDigits);
+  constructor(unit: UnixTimeUnit, openPass: OpenPass, context: Pick<OpenContext, "clock" | "drain">) {
+    this.unit = unit;
     this.cursor = new OverlappingCursor(async (start, signal) => {
       const pass = await openPass(start && { ...start, position: this.toInteger(start.position) }, signal);
       if (!pass) return undefined;
@@ -60,20 +61,19 @@ export class UnixTimeCursor {
   /** A value before 1970 or after 9999 stays as it is, and so gets no overlap. */
   private toTime(position: string): string {
     return position.replace(INTEGER, (value, digits: string) => {
-      const units = BigInt(digits);
-      const seconds = Number(units / this.unitsPerSecond);
-      if (seconds > MAX_EPOCH_SECS) return value;
+      const time = readUnixTime(digits, this.unit);
+      if (!time) return value;
 
-      const time = new Date(seconds * 1000).toISOString().replace(".000Z", "");
-      const fraction = String(units % this.unitsPerSecond).padStart(this.fractionDigits, "0");
-      return this.fractionDigits === 0 ? `str:${time}` : `str:${time}.${fraction}`;
+      // Positions are compared as text, so all have the same number of digits.
+      const fraction = time.fraction.padEnd(FRACTION_DIGITS[this.unit], "0");
+      return `str:${new DateTime(time.days, time.seconds, fraction).toString()}`;
     });
   }
 
   private toInteger(position: string): string {
-    return position.replace(TIME, (_, time: string, fraction = "0") => {
-      const seconds = BigInt(Date.parse(`${time}Z`) / 1000);
-      return `int:${seconds * this.unitsPerSecond + BigInt(fraction)}`;
+    return position.replace(TIME, (value, text: string) => {
+      const time = readDateTime(text);
+      return time ? `int:${time.epochUnits(FRACTION_DIGITS[this.unit])}` : value;
     });
   }
 }

@@ -61,6 +61,7 @@ function claimOf(rows: RawResult["rows"]): Claim {
   const sorted = [...rows].sort(([a], [b]) => (BigInt(a!) < BigInt(b!) ? -1 : 1));
   return {
     ids: sorted.map(([id]) => id!),
+    // This is the transfer encoding of the query, not a value. The server wraps its lines, which `readBase64` rejects.
     payloads: sorted.map(([, payload]) => Buffer.from(payload ?? "", "base64")),
     token: sorted[0]?.[2] ?? "",
   };

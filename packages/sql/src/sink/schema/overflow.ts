@@ -11,7 +11,10 @@ type Overflows = (json: string) => boolean;
 /** More than microseconds, which neither PostgreSQL nor MySQL stores. */
 const NANOSECONDS = /\.\d{6}0*[1-9]/;
 const NUMBER = /^(?:-?\d|"-?Infinity"$|"-?\d+(?:\.\d+)?(?:e[+-]?\d+)?"$)/i;
-/** SQLite stores any value in any column. These match the values that have the declared type. */
+/**
+ * SQLite stores any value in any column. These test whether a value is in a form that a server takes for the declared type.
+ * They read no value, and are narrower than `readDateTime`, because the server receives the text.
+ */
 const DECLARED: Partial<Record<ColumnType["kind"], RegExp>> = {
   boolean: /^"?(?:[01]|true|false)"?$/,
   integer: /^-?\d+$/,

@@ -198,7 +198,7 @@ function binaryCast(storage: Storage, column: ColumnInfo): Cast {
 function numberCast(type: ColumnType, storage: Storage, column: ColumnInfo): Cast | undefined {
   if (storage === "bitField" || storage === "bitString") return (text) => integerBits(text, storage, column);
   if (storage === "time" || column.coercion?.type === "interval") return () => mismatch(column, "a number");
-  // 20310405 is a date in the basic format of ISO 8601.
+  // 20310405 is a date in the basic format of ISO 8601. It only gets its hyphens here, and the server reads it.
   if (storage === "date" || storage === "timestamp")
     return (text) => {
       const [, ...parts] = /^([1-9]\d{3})(\d\d)(\d\d)$/.exec(text) ?? [];

@@ -1,7 +1,8 @@
 /** The options `invalid_dates`, `invalid_times` and `nul_characters`, for values that some databases cannot store. */
 import { FieldKind, isJsonArray, isJsonObject, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
 import { describeError, kindOf } from "@mqb/sdk";
-import type { ColumnType, TableDescription } from "@mqb/sdk/tables";
+import { type ColumnType, InvalidValue, readDateTime, readTime, type TableDescription } from "@mqb/sdk/tables";
+import { dateOf } from "@mqb/sdk/unstable";
 import type { SqlxConfig } from "../../options/config.ts";
 import type { Dialect } from "../../contract/dialect.ts";
 import type { Kind } from "../../contract/statements.ts";
@@ -47,8 +48,12 @@ const NOT_NULL_MODES = "clamp, or to set_null after you drop the NOT NULL constr
 
 const NULL: Field = { kind: FieldKind.null, bytes: Buffer.from("null") };
 const NUL_ESCAPE = "\\u0000";
-const DATE = /^([+-]?\d{4,})-(\d\d)-(\d\d)(.*)$/s;
-const TIME = /^(-?)(\d+):(\d\d(?::\d\d)?(?:\.\d+)?)$/;
+const DATE_LENGTH = "2026-01-02".length;
+const DAY_NANOSECONDS = 86_400_000_000_000n;
+/** Tests for the form of the dates that MySQL stores, whether or not the day exists. */
+const MYSQL_DATE = /^\d{4}-(?:0\d|1[0-2])-(?:[0-2]\d|3[01])/;
+/** Tests for an hour that every server takes, so that most times need not be read. */
+const HOUR_OF_DAY = /^(?:[01]?\d|2[0-3]):/;
 
 /** Returns `undefined` if no option asks for a conversion. */
 export function conversionsOf(options: ConversionOptions, dialect: Dialect): Conversions | undefined {
@@ -204,9 +209,15 @@ function temporal({ neutral }: ColumnInfo, dialect: Dialect, setsNull: boolean):
 
 /** Returns the nearest time of day, or `undefined` for a time of day and for a string that is no time at all. */
 function clampTime(text: string): string | undefined {
-  const [, sign, hours, rest = ""] = TIME.exec(text) ?? [];
-  if (sign) return "00:00:00";
-  return Number(hours) > 24 || (Number(hours) === 24 && /[1-9]/.test(rest)) ? "24:00:00" : undefined;
+  if (HOUR_OF_DAY.test(text)) return undefined;
+  try {
+    const nanoseconds = readTime(text.replace(/^-(?=\d:)/, "-0"), 9);
+    if (text.startsWith("-")) return "00:00:00";
+    return nanoseconds > DAY_NANOSECONDS ? "24:00:00" : undefined;
+  } catch (error) {
+    if (error instanceof InvalidValue) return undefined;
+    throw error;
+  }
 }
 
 /** Returns the nearest date that the column stores, or `undefined` for such a date and for a string that is no date. */
@@ -215,20 +226,24 @@ function clampDate(text: string, type: ColumnType, dialect: Dialect): string | u
   if (!dialect.dateRange) return valid;
   const [min, max] = dialect.dateRange(type);
   const bound = (limit: string): string => (type.kind === "date" ? limit.split(" ")[0]! : limit);
-  const year = Number(DATE.exec(valid ?? text)?.[1]);
-  if (text === "-infinity" || (text.endsWith(" BC") && year > 0) || year < Number.parseInt(min, 10)) return bound(min);
-  return text === "infinity" || year > 9999 ? bound(max) : valid;
+  if (text === "-infinity") return bound(min);
+  if (text === "infinity") return bound(max);
+
+  // The date alone is enough if an unknown zone follows it.
+  const corrected = valid ?? text;
+  const time = readDateTime(corrected) ?? readDateTime(corrected.replace(/[T ].*/is, ""));
+  if (!time) return valid;
+
+  const { year } = dateOf(time.days);
+  if (text.endsWith(" BC") || year < Number.parseInt(min, 10)) return bound(min);
+  return year > 9999 ? bound(max) : valid;
 }
 
 /** Corrects a zero year, month or day, and a day beyond the end of its month, all of which MySQL can store. */
 function nearestCalendarDate(text: string): string | undefined {
-  const [, year, month, day, rest = ""] = DATE.exec(text) ?? [];
-  if (year?.length !== 4 || Number(month) > 12 || Number(day) > 31 || rest.endsWith(" BC")) return undefined;
-  const [validYear, validMonth] = [year === "0000" ? "0001" : year, month === "00" ? "01" : month!];
-  // The calendar repeats after 400 years, and `Date.UTC` would read a small year as one of the 20th century.
-  const lastDay =
-    Number(day) > 28 ? new Date(Date.UTC(Number(validYear) + 400, Number(validMonth), 0)).getUTCDate() : 28;
-  const validDay = String(Math.min(Math.max(Number(day), 1), lastDay)).padStart(2, "0");
-  const valid = `${validYear}-${validMonth}-${validDay}${rest}`;
-  return valid === text ? undefined : valid;
+  if (!MYSQL_DATE.test(text) || text.endsWith(" BC")) return undefined;
+
+  let date = text.slice(0, DATE_LENGTH).replace(/^0000/, "0001").replaceAll("-00", "-01");
+  for (let day = Number(date.slice(-2)); day > 28 && !readDateTime(date); day--) date = date.slice(0, -2) + (day - 1);
+  return text.startsWith(date) ? undefined : date + text.slice(DATE_LENGTH);
 }

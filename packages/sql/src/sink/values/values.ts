@@ -1,4 +1,5 @@
 import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
+import { DateTime, readDateTime } from "@mqb/sdk/tables";
 import type { Kind } from "../../contract/statements.ts";
 import type { Coercion, ColumnInfo } from "../../contract/table.ts";
 import { errors, rejected } from "../../errors.ts";
@@ -40,7 +41,14 @@ const EXACT_INTEGERS = { float32: 2 ** 24, float64: 2 ** 53 };
 const TEMPORAL_HINT = "write the value in ISO 8601, or change the column's type";
 const DECIMAL = /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const JSON_TEXT = /^(?:[[{].*|".*"|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/s;
-const ZONED_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)$/i;
+const DATE_LENGTH = "2026-01-02".length;
+// Servers accept more spellings than `readDateTime` does, such as zone names and zero dates. These patterns read no value.
+// They test for the parts of a text that a server would drop.
+/** The form that every server takes as it is. */
+const LOCAL_TIMESTAMP = /^\d{4}-\d\d-\d\d[T ][\d:.]+$/;
+const STARTS_WITH_DATE = /^\s*[+-]?(?:\d{4,}-\d\d?-\d|\d{8}T)/i;
+const DATE_AND_CLOCK = /^[+-]?\d{4,}-\d\d-\d\d[T ]\d\d:[\d:.]/i;
+const AFTER_MIDNIGHT = /^[+-]?\d{4,}-\d\d-\d\d[T ](?=\d\d:)[0:.]*[1-9]/i;
 /** A time of day, perhaps a year, and then an offset or a zone name that does not mean UTC. */
 const OTHER_ZONE =
   /(?:\d:\d\d(?:\.\d+)?|\dT\d{4,6}(?:\.\d+)?)(?: ?[AP]M)?(?: \d{4})?\s*(?:(?:UTC|GMT)?[+-][\d:]*[1-9]|(?!(?:[AP]M|Z|UTC?|GMT|Etc\/UTC|BC|AD)\b)[a-z])/i;
@@ -224,7 +232,7 @@ function isRounded(coercion: Coercion, text: string): boolean {
     case "float64":
       return !fitsFloat64(text) || exceedsScale(text, coercion.scale, Number);
     case "time": {
-      const fraction = /:\d\d\.(\d+)/.exec(text)?.[1];
+      const fraction = /(?::\d\d|T\d{6})[.,](\d+)/i.exec(text)?.[1];
       return fraction !== undefined && /[1-9]/.test(fraction.slice(coercion.scale));
     }
     case "interval": {
@@ -238,9 +246,19 @@ function isRounded(coercion: Coercion, text: string): boolean {
 
 function adaptDate(column: ColumnInfo, text: string, context: ValueContext): Field | undefined {
   checkTemporal(column.name, text, true);
-  const [, date, time] = /^([+-]?\d{4,}-\d\d-\d\d)[T ](\d\d:[\d:.]+)/i.exec(text) ?? [];
-  if (time && /[1-9]/.test(time)) losesPrecision(column, "it has a time of day", context);
-  return date === undefined ? undefined : stringField(text.endsWith(" BC") ? `${date} BC` : date);
+  if (text.length <= DATE_LENGTH) return undefined;
+
+  if (hasTimeOfDay(text)) losesPrecision(column, "it has a time of day", context);
+  if (!DATE_AND_CLOCK.test(text)) return undefined;
+
+  const date = text.slice(0, text.search(/[T ]/i));
+  return stringField(text.endsWith(" BC") ? `${date} BC` : date);
+}
+
+function hasTimeOfDay(text: string): boolean {
+  if (DATE_AND_CLOCK.test(text)) return AFTER_MIDNIGHT.test(text);
+  const time = readDateTime(text);
+  return time !== undefined && (time.seconds > 0 || !time.fitsDigits(0));
 }
 
 function adaptTime(
@@ -250,7 +268,7 @@ function adaptTime(
   context: ValueContext,
 ): Field | undefined {
   const { dropsDate, dropsZone } = coercion;
-  if (dropsDate && /^[+-]?\d{4,}-\d\d-\d\d/.test(text)) losesPrecision(column, "it has a date", context);
+  if (dropsDate && STARTS_WITH_DATE.test(text)) losesPrecision(column, "it has a date", context);
   if (dropsDate && dropsZone && OTHER_ZONE.test(text))
     throw errors.INEXACT(
       { column: column.name, reason: "it has a time zone" },
@@ -258,7 +276,7 @@ function adaptTime(
     );
   checkTemporal(column.name, text, !dropsDate);
   if (isRounded(coercion, text)) context.rounded(column);
-  if (!dropsZone) return undefined;
+  if (!dropsZone || LOCAL_TIMESTAMP.test(text)) return undefined;
 
   const utc = toUtc(text);
   if (utc || !OTHER_ZONE.test(text)) return utc;
@@ -361,17 +379,15 @@ function fitsFloat64(text: string): boolean {
   return String(value) === text || (Number.isFinite(value) && BigInt(value) === BigInt(text));
 }
 
-/** Converts a time with a zone to UTC without one. Seconds bypass `Date`, which would truncate them to milliseconds. */
+/** Converts a time with a zone to UTC without one. Returns `undefined` for any other text. */
 function toUtc(text: string): Field | undefined {
-  const match = ZONED_TIME.exec(text);
-  if (!match) return undefined;
-  const [, date, time, seconds = ":00", sign, hours = "0", minutes = "0"] = match;
-  const local = new Date(`${date}T${time}Z`);
-  // `Date` turns February 30 into March 2. Let the server reject it.
-  if (Number.isNaN(local.getTime()) || !local.toISOString().startsWith(date!)) return undefined;
-  const offsetMs = (sign === "-" ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes));
-  const utc = new Date(local.getTime() - offsetMs).toISOString();
-  return stringField(utc.slice(0, -":00.000Z".length).replace("T", " ") + seconds);
+  const time = readDateTime(text);
+  if (time?.offset === undefined) return undefined;
+
+  const utc = new DateTime(time.days, time.seconds - time.offset, time.fraction).toString();
+  // Servers do not read the years BC and after 9999 as ISO 8601 writes them.
+  if (utc[0] === "+" || utc[0] === "-" || (utc.startsWith("0000") && /BC/i.test(text))) return undefined;
+  return stringField(utc.replace("T", " "));
 }
 
 function adaptJson(

@@ -1,5 +1,6 @@
 import { type ChangeLog, collectRows, type PipedRows, type SnapshotOutput, type SnapshotReader } from "@mqb/cdc";
 import { isJsonArray, isJsonObject, JsonNumber, parseJson, writeJson } from "@mqb/json";
+import { readBase64 } from "@mqb/sdk/tables";
 import { type CopyPage, isCopyPipeOffered, quoteIdentifier, quoteString, sourceTableName } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { tableColumns } from "../../catalog.ts";
@@ -135,7 +136,7 @@ function keyText(payload: Buffer, { columns }: PublishedTable, name: string, typ
   const text = String(value);
   const column = columns.find((candidate) => candidate.name === name);
   const kind = column && types.of(column.type).kind;
-  if (kind === KIND.base64) return hexText(Buffer.from(text, "base64"));
+  if (kind === KIND.base64) return hexText(readBase64(text)!);
   return kind === KIND.bytes ? `\\x${text}` : text;
 }
 
