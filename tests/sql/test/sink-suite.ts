@@ -274,13 +274,13 @@ function testTypedColumns(server: Server): void {
 
     it("converts an offset to UTC, and rejects a zone that the server would ignore", async () => {
       const db = await withColumn(timestamp);
-      const valid = ["2026-01-02T10:00:00+02:00", "2026-01-02 08:00:00"];
-      const zoned = ["2026-01-02 10:00:00 Europe/Kyiv", "Fri, 02 Jan 2026 10:00:00 +0200", "20260102T100000+0200"];
+      const valid = ["2026-01-02T10:00:00+02:00", "2026-01-02 08:00:00", "20260102T100000+0200"];
+      const zoned = ["2026-01-02 10:00:00 Europe/Kyiv", "Fri, 02 Jan 2026 10:00:00 +0200"];
       const sink = await openSink(db, lenient);
       const results = await sink.send(...[...valid, ...zoned].map((v, id) => JSON.stringify({ id, v })));
 
       expect(results).toEqual([...valid.map(() => "ok"), ...zoned.map(() => rejected("time zone"))]);
-      expect(await db.query("SELECT count(*) FROM t WHERE v = '2026-01-02 08:00:00'")).toEqual(["2"]);
+      expect(await db.query("SELECT count(*) FROM t WHERE v = '2026-01-02 08:00:00'")).toEqual(["3"]);
     });
   });
 
