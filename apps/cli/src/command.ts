@@ -1,4 +1,4 @@
-import { DURATION_FORMAT, type Host, parseDuration } from "@mqb/host";
+import { DURATION_FORMAT, type Host, parseShutdownTimeout } from "@mqb/host";
 import { type Argument, InvalidArgumentError, Option } from "commander";
 import type { Output } from "./output.ts";
 
@@ -60,7 +60,7 @@ export const SHUTDOWN_OPTION = new Option(
   "--shutdown-timeout <duration>",
   "how long a stop waits for the batches in flight (env: MQB_SHUTDOWN_TIMEOUT; default: 5s)",
 ).argParser((text) => {
-  const ms = parseDuration(text);
+  const ms = parseShutdownTimeout(text);
   if (ms === undefined) throw new InvalidArgumentError(`Expected ${DURATION_FORMAT}.`);
   return ms;
 });

@@ -19,6 +19,8 @@ describe("a number with a unit", () => {
     ["1.5 m", "timeout_ms", '"timeout_ms" is in milliseconds: write 90000'],
     ["2h", "ttl_seconds", '"ttl_seconds" is in seconds: write 7200'],
     ["1D", "idle_secs", '"idle_secs" is in seconds: write 86400'],
+    ["15min", "ttl_seconds", '"ttl_seconds" is in seconds: write 900'],
+    ["1h30m", "ttl_seconds", '"ttl_seconds" is in seconds: write 5400'],
     ["250ms", "idle_secs", '"idle_secs" is in seconds: write the number alone'],
     ["64KiB", "max_bytes", '"max_bytes" is in bytes: write 65536'],
     ["1MB", "max_bytes", '"max_bytes" is in bytes: write 1000000'],

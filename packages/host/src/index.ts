@@ -27,4 +27,4 @@ export type {
   VerifyOptions,
 } from "./plugins/verifier.ts";
 export type { RunOptions, Supervisor } from "./supervisor/supervisor.ts";
-export { DURATION_FORMAT, parseDuration } from "./supervisor/shutdown.ts";
+export { DURATION_FORMAT, parseShutdownTimeout } from "./supervisor/shutdown.ts";

@@ -189,6 +189,8 @@ describe("dlq_discard", () => {
       { payload: "y", time: 3000 },
     ]);
     await expect(discard({ search: "x" })).rejects.toThrow("pass ids, or all: true");
+    for (const until of ["1970-01-01 01:00:02+01", "1970-01-01T00:00:02"])
+      expect(await list({ until })).toMatchObject({ total: 2 });
     const { until } = await list({ search: "x" });
     expect(await discard({ until, all: true })).toEqual({ discarded: 2, missing: [] });
     expect(await newHost().execute(operations.dlqReplay, { route })).toMatchObject({ replayed: 1 });

@@ -1,4 +1,5 @@
 import { formatPath, nearest, type Problem, type Registry } from "@mqb/core";
+import { readDuration } from "@mqb/sdk/tables";
 import type { Source } from "../document/source-map.ts";
 import { isSecretName } from "../redact/secret-names.ts";
 import { redactUri } from "../redact/uri.ts";
@@ -201,7 +202,6 @@ function isInvalidValue({ code }: Problem): boolean {
   return code === "MQB_CONFIG_VALUE";
 }
 
-const DURATIONS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const SIZES: Readonly<Record<string, number>> = {
   b: 1,
   kb: 1000,
@@ -216,23 +216,28 @@ const SIZES: Readonly<Record<string, number>> = {
 const FIELD_UNITS: readonly {
   readonly suffix: RegExp;
   readonly unit: string;
-  readonly factors: typeof DURATIONS;
+  readonly read: (text: string) => number | undefined;
   readonly divisor: number;
 }[] = [
-  { suffix: /_ms$/, unit: "milliseconds", factors: DURATIONS, divisor: 1 },
-  { suffix: /_(?:secs?|seconds)$/, unit: "seconds", factors: DURATIONS, divisor: 1000 },
-  { suffix: /_bytes$/, unit: "bytes", factors: SIZES, divisor: 1 },
+  { suffix: /_ms$/, unit: "milliseconds", read: readDuration, divisor: 1 },
+  { suffix: /_(?:secs?|seconds)$/, unit: "seconds", read: readDuration, divisor: 1000 },
+  { suffix: /_bytes$/, unit: "bytes", read: readSize, divisor: 1 },
 ];
+
+function readSize(text: string): number | undefined {
+  const [, number, unit = ""] = /^(\d+(?:\.\d+)?)\s*([kmg]i?b|b)$/.exec(text) ?? [];
+  const factor = SIZES[unit];
+  return factor === undefined ? undefined : Number(number) * factor;
+}
 
 /** Suggests the number to use instead of a value such as `30s`. Returns undefined if the value has no unit. */
 export function unitHint(text: string, field: string): string | undefined {
-  const [, number, unit = ""] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/i.exec(text) ?? [];
-  const short = unit.toLowerCase();
-  if (number === undefined || (DURATIONS[short] ?? SIZES[short]) === undefined) return undefined;
+  const lowerCase = text.toLowerCase();
+  if ((readDuration(lowerCase) ?? readSize(lowerCase)) === undefined) return undefined;
   const fieldUnit = FIELD_UNITS.find(({ suffix }) => suffix.test(field));
-  const factor = fieldUnit?.factors[short];
   if (!fieldUnit) return "write the number alone";
+
   const prefix = `"${field}" is in ${fieldUnit.unit}: write`;
-  const value = factor === undefined ? Number.NaN : (Number(number) * factor) / fieldUnit.divisor;
+  const value = (fieldUnit.read(lowerCase) ?? Number.NaN) / fieldUnit.divisor;
   return Number.isSafeInteger(value) ? `${prefix} ${value}` : `${prefix} the number alone`;
 }

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Redactor } from "@mqb/config";
 import { Message, type Metadata, RECEIVED_PREFIX, stripCredentials } from "@mqb/core/plugin";
+import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
 import { verbatim } from "../operation.ts";
@@ -80,10 +81,9 @@ export function toData(message: Message, redactor: Redactor): z.output<typeof me
 }
 
 export function toMessage({ payload, encoding, metadata }: z.output<typeof messageInput>): Message {
-  // Buffer.from silently skips invalid characters.
-  if (encoding === "base64" && !z.base64().safeParse(payload).success)
-    throw hostErrors.INVALID_INPUT({ message: "payload: invalid base64" });
-  return new Message(Buffer.from(payload, encoding), metadata);
+  const bytes = encoding === "base64" ? readBase64(payload) : Buffer.from(payload);
+  if (!bytes) throw hostErrors.INVALID_INPUT({ message: "payload: invalid base64" });
+  return new Message(bytes, metadata);
 }
 
 /** JSON parsers round such integers before an operation sees them. */

@@ -1,3 +1,4 @@
+import { readDuration } from "@mqb/sdk/tables";
 import { hostErrors } from "../errors.ts";
 
 export const DEFAULT_SHUTDOWN_MS = 5000;
@@ -5,13 +6,11 @@ export const DEFAULT_SHUTDOWN_MS = 5000;
 export const CLOSE_MS = 25_000;
 export const DURATION_FORMAT = "a duration of up to 24 hours, such as 50s, 2m or 500ms";
 
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const MAX_MS = 24 * 3_600_000;
 
 /** Returns milliseconds, or `undefined` if the text is invalid. A number without a unit means seconds. */
-export function parseDuration(text: string): number | undefined {
-  const [, amount, unit = "s"] = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text) ?? [];
-  const ms = Math.round(Number(amount) * UNIT_MS[unit]!);
+export function parseShutdownTimeout(text: string): number | undefined {
+  const ms = Math.round(readDuration(/^[\d.]+$/.test(text) ? `${text}s` : text) ?? Number.NaN);
   return ms <= MAX_MS ? ms : undefined;
 }
 
@@ -19,7 +18,7 @@ export function parseDuration(text: string): number | undefined {
 export function shutdownTimeoutOf(environment: NodeJS.ProcessEnv): number {
   const name = "MQB_SHUTDOWN_TIMEOUT";
   const value = environment[name];
-  const ms = value ? parseDuration(value) : DEFAULT_SHUTDOWN_MS;
+  const ms = value ? parseShutdownTimeout(value) : DEFAULT_SHUTDOWN_MS;
   if (ms === undefined) throw hostErrors.BAD_VARIABLE({ name, value: value!, expected: DURATION_FORMAT });
   return ms;
 }

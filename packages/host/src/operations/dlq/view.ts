@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Redactor } from "@mqb/config";
 import * as z from "zod";
 import { DEAD_LETTER } from "@mqb/sdk/commands";
+import { readDateTime } from "@mqb/sdk/tables";
 import { verbatim } from "../../operation.ts";
 import { messageViewSchema, toMessageView } from "../messages.ts";
 import type { Letter } from "./queue.ts";
@@ -31,7 +32,11 @@ export const selectionSchema = z.strictObject({
     .min(1)
     .optional()
     .describe("Only the letters whose payload, metadata, error or id contains this text, ignoring case"),
-  until: z.iso.datetime({ offset: true }).optional().describe("Only the letters that failed at or before this time"),
+  until: z
+    .string()
+    .refine((text) => readDateTime(text) !== undefined, "must be a time such as 2026-01-31T12:00:00Z")
+    .optional()
+    .describe("Only the letters that failed at or before this ISO 8601 time, which is in UTC unless it has an offset"),
 });
 
 export const letterSchema = messageViewSchema.extend({
@@ -105,7 +110,7 @@ export function describeLetter(letter: Letter, redactor: Redactor, maxBytes?: nu
 export function selector({ ids, reason, cause, search, until }: z.output<typeof selectionSchema>, redactor: Redactor) {
   const requested = ids && new Set(ids);
   const unseen = new Set(ids);
-  const latest = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
+  const latest = until === undefined ? Number.POSITIVE_INFINITY : readDateTime(until)!.epochMilliseconds;
   const needle = search?.toLowerCase();
   const isSelected = (letter: Letter): boolean => {
     unseen.delete(letter.id);
