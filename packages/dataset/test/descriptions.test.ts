@@ -70,6 +70,8 @@ it.each([
   ["2024-02-29", "date"],
   ["2023-02-29", "string"],
   ["2023-13-01", "string"],
+  ["2023-1-1", "string"],
+  ["0000-01-01", "string"],
 ])("the partition value %j has the type %s", (value, kind) => {
   const partitions = new Partitions();
   partitions.add([`a=${value}`, "a=__HIVE_DEFAULT_PARTITION__"]);

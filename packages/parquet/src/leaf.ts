@@ -4,6 +4,7 @@ import {
   readBoolean,
   readBytes,
   readDate,
+  readDateTime,
   readDecimal,
   readFloat,
   readInteger,
@@ -37,7 +38,6 @@ export const LONE_SURROGATE = /\p{Surrogate}/u;
 const INT64_BYTES = new DataView(new ArrayBuffer(8));
 const UNITS = { 3: "MILLIS", 6: "MICROS", 9: "NANOS" } as const;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-export const HAS_OFFSET = /:\d\d(?:\.\d+)?[Z+-]/;
 /** Every decimal of up to 15 digits survives a conversion to a double and back. */
 const SHORT_NUMBER = /^-?[\d.]{1,15}$/;
 
@@ -148,7 +148,7 @@ function timestampLeaf(digits: 3 | 6 | 9, utc: boolean): Leaf {
     element: { type: "INT64", logical_type: { type: "TIMESTAMP", isAdjustedToUTC: utc, unit: UNITS[digits] } },
     convert(value) {
       const ticks = inRange(readTimestamp(value, digits), -limit, limit);
-      if (!utc && HAS_OFFSET.test(value as string)) throw new InvalidValue("it has a time zone");
+      if (!utc && readDateTime(value as string)?.offset !== undefined) throw new InvalidValue("it has a time zone");
       return ticks;
     },
     read(bytes, start, end) {

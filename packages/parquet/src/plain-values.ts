@@ -3,6 +3,7 @@
  * parsing the value. For any other spelling a reader returns `undefined`, and the caller takes the general path.
  */
 import { plainNumber } from "@mqb/json";
+import { daysOf } from "@mqb/sdk/unstable";
 
 /** The range excludes the quotes of a string. */
 export type PlainReader<T = unknown> = (bytes: Buffer, start: number, end: number) => T | undefined;
@@ -15,10 +16,7 @@ const SPACE = 0x20;
 const LETTER_T = 0x54;
 const DATE_LENGTH = "2026-01-31".length;
 const SECONDS_LENGTH = "2026-01-31T10:00:00".length;
-const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 const DAY_SECONDS = 86_400;
-/** Since March 1 of the year 0. */
-const DAYS_BEFORE_1970 = 719_468;
 
 export const plainBoolean: PlainReader<boolean> = (bytes, start, end) => {
   if (isText("true", bytes, start, end)) return true;
@@ -53,19 +51,9 @@ export const plainDate: PlainReader<number> = (bytes, start, end) => {
   if (end - start !== DATE_LENGTH || bytes[start + 4] !== MINUS || bytes[start + 7] !== MINUS) return undefined;
 
   const year = digitsAt(bytes, start, 4);
-  const month = digitsAt(bytes, start + 5, 2);
-  const day = digitsAt(bytes, start + 8, 2);
-  const isValid = year >= 1000 && day >= 1 && day <= (MONTH_DAYS[month - 1] ?? 0);
-  return isValid ? daysSince1970(year, month, day) : undefined;
+  const days = daysOf(year, digitsAt(bytes, start + 5, 2), digitsAt(bytes, start + 8, 2));
+  return year >= 1000 && !Number.isNaN(days) ? days : undefined;
 };
-
-/** Faster than `Date.UTC`. It counts years from March, so that a leap day is the last day of its year. */
-function daysSince1970(year: number, month: number, day: number): number {
-  const years = month > 2 ? year : year - 1;
-  const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);
-  const daysSinceMarch = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
-  return 365 * years + leapDays + daysSinceMarch - DAYS_BEFORE_1970;
-}
 
 /** Returns the microseconds since 1970, for the years in which a double represents them: 1685 to 2254. */
 export function plainMicroseconds(bytes: Buffer, start: number, end: number, utc: boolean): number | undefined {

@@ -1,8 +1,8 @@
 import { JsonNumber, type JsonValue } from "@mqb/json";
-import { InferredType, InvalidValue, type StringRule, valueFitsInferred } from "@mqb/sdk/tables";
+import { InferredType, InvalidValue, readDateTime, type StringRule, valueFitsInferred } from "@mqb/sdk/tables";
 import type { Cell } from "./cell.ts";
 import { DOUBLE_DIGITS, type FieldType, isNumeric, MAX_PRECISION, type ScalarType } from "./field-type.ts";
-import { HAS_OFFSET, type Leaf, leafOf } from "./leaf.ts";
+import { type Leaf, leafOf } from "./leaf.ts";
 
 /** The least scale of a decimal that has to take later values. It leaves 20 digits for any 64-bit integer. */
 const OPEN_SCALE = 18;
@@ -76,8 +76,12 @@ export class Scalar {
   private keepsMeaning(value: JsonValue, { type: described, rule }: Origin): boolean {
     const { type } = this;
     if (type.kind === "binary") return !described || described.kind === "binary";
-    if (type.kind === "timestamp")
-      return type.utc === (described?.kind === "timestamp" ? described.utc : HAS_OFFSET.test(value as string));
+    if (type.kind === "timestamp") {
+      if (described?.kind === "timestamp") return type.utc === described.utc;
+      // A date would gain a time of day.
+      const time = readDateTime(value as string);
+      return time?.hasTime === true && type.utc === (time.offset !== undefined);
+    }
     if (!this.isLiteral || described?.kind === type.kind) return true;
     if (type.kind === "float" && isRoundedInteger(value)) return false;
     if (value instanceof JsonNumber) return isNumeric(type);

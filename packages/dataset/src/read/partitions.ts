@@ -1,6 +1,6 @@
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
 import { type MessageBatch, percentDecode } from "@mqb/sdk";
-import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
+import { type ColumnDescription, type ColumnType, formatDate, readDateTime } from "@mqb/sdk/tables";
 import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
 
 const NULL_VALUE = "__HIVE_DEFAULT_PARTITION__";
@@ -8,6 +8,7 @@ const COMMA = 0x2c;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const SPACE = 0x20;
+const DATE_LENGTH = "2026-01-31".length;
 
 type Kind = "integer" | "date" | "string";
 
@@ -32,7 +33,8 @@ function valuesOf(folder: string): Map<string, string | null> {
 /** The narrowest kind that formats the value as the same text. */
 function kindOf(value: string): Kind {
   if (/^(?:0|-?[1-9]\d{0,18})$/.test(value) && BigInt.asIntN(64, BigInt(value)) === BigInt(value)) return "integer";
-  const isDate = /^(?!0000)\d{4}-\d\d-\d\d$/.test(value) && new Date(value).toJSON()?.startsWith(value);
+  const date = value.length === DATE_LENGTH ? readDateTime(value) : undefined;
+  const isDate = date !== undefined && formatDate(date.days) === value;
   return isDate ? "date" : "string";
 }
 

@@ -1,10 +1,9 @@
 import { isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
 import type { FieldType } from "@mqb/parquet";
-import { toIsoTime } from "./partition-levels.ts";
+import { formatIsoInstant, readDateTime } from "@mqb/sdk/tables";
+import { hasFolder, readEventTime } from "./partition-levels.ts";
 
 const TIMESTAMP = { kind: "timestamp", precision: 6, utc: true } as const;
-const PLAIN_TIME =
-  /^(?!0000)(\d{4}-\d\d-(\d\d))[T ](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,6})?(?:Z|[+-](?:0\d|1[0-4])(?::[0-5]\d)?)?$/;
 
 /** Returns the path of the field that `partition_time` names, unless it is a template of something else. */
 export function eventTimePath(partitionTime: string | null | undefined): string[] | undefined {
@@ -23,10 +22,10 @@ export function withEventTime(type: FieldType | undefined, [name, ...rest]: read
   return inner && { kind: "struct", fields: fields.set(name, inner) };
 }
 
-/** A quick test for a valid time that the column takes as it is written. */
+/** Whether the text is a timestamp that the column takes as it is written. */
 export function isPlainTime(text: string): boolean {
-  const [, date, day] = PLAIN_TIME.exec(text) ?? [];
-  return date !== undefined && new Date(date).getUTCDate() === Number(day);
+  const time = readDateTime(text);
+  return time !== undefined && time.hasTime && time.fitsDigits(TIMESTAMP.precision) && hasFolder(time);
 }
 
 interface DecodedRow {
@@ -54,6 +53,8 @@ export function decodeEventTime(
 
   const text = typeof value === "string" || value instanceof JsonNumber ? String(value) : "";
   if (value === null || (value === "" && hasCells) || isPlainTime(text)) return { row };
-  const time = toIsoTime(text);
-  return { row: new Map(row).set(name, time?.iso ?? null), original: time?.isExact ? undefined : value };
+
+  const time = readEventTime(text);
+  const rounded = time ? formatIsoInstant(time.epochUnits(TIMESTAMP.precision) * 1000n) : null;
+  return { row: new Map(row).set(name, rounded), original: time?.fitsDigits(TIMESTAMP.precision) ? undefined : value };
 }

@@ -1,6 +1,5 @@
-import { Decimal, powerOfTen } from "@mqb/json";
 import { type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
-import { formatIsoInstant, readTimestamp } from "@mqb/sdk/tables";
+import { type DateTime, readAnyTime } from "@mqb/sdk/tables";
 
 export interface PartitionOptions {
   readonly partition_by?: string | readonly string[] | null | undefined;
@@ -29,18 +28,13 @@ interface LevelContext {
 const NULL_FOLDER = "__HIVE_DEFAULT_PARTITION__";
 const MAX_NAME_BYTES = 255;
 const HOUR_MS = 3_600_000;
+/** The years 1 to 9999. */
+const FIRST_MS = -62_135_596_800_000;
+const END_MS = 253_402_300_800_000;
 /** Readers skip folders that start with an underscore or a dot, and do not unescape the name. */
 const COLUMN_NAME = /^[\p{L}\p{N}][\p{L}\p{N}_ .-]*$/u;
-/** Its first 13 characters determine the hour. */
+/** Tests for a time whose first 13 characters determine its hour. They are the key of a cache, so only one time per hour is read. */
 const UTC_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:[0-5]\d:[0-5]\d(?:\.\d+)?(?:Z|\+00(?::00)?)?$/;
-const UNIX_TIME = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
-/** A date or time without separators. As a Unix time, these digits would mean the year 1970, or one after 2500. */
-const BASIC_TIME = /^((?:19|20)\d\d)(\d\d)(\d\d)(?:T?(\d\d)(\d\d)(\d\d)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
-/** As seconds, this is the year 5138, and as milliseconds 1973. */
-const MAX_UNIX_SECONDS = 1e11;
-/** Bounds the power of ten that a sender can cause with an exponent. */
-const MAX_SCALE = 100;
-const DATE = /^\d{4}-\d\d-\d\d$/;
 
 /**
  * Returns the levels of `partition_by`, followed by that of the time.
@@ -142,8 +136,8 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
     };
   const template = compileSource(source, context);
   const checkedTime = (text: string): number => {
-    const ms = parseTime(text);
-    if (isInRange(ms)) return ms;
+    const time = readEventTime(text);
+    if (time) return time.epochMilliseconds;
     const reason = `the partition_time ${source} is not an ISO 8601 time or a Unix time of the years 1 to 9999`;
     throw errors.REJECTED({ target: context.target, reason });
   };
@@ -161,59 +155,12 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
   };
 }
 
-function isInRange(ms: number): boolean {
-  const year = new Date(ms).getUTCFullYear();
-  return year >= 1 && year <= 9999;
+/** Reads a value of `partition_time`. Returns `undefined` unless it is a time that has a folder. */
+export function readEventTime(text: string): DateTime | undefined {
+  const time = readAnyTime(text);
+  return time && hasFolder(time) ? time : undefined;
 }
 
-/** Spells any time that has a folder as an ISO 8601 timestamp, rounded down to microseconds. Returns `undefined` for other text. */
-export function toIsoTime(text: string): { iso: string; isExact: boolean } | undefined {
-  const ms = parseTime(text);
-  if (!isInRange(ms)) return undefined;
-
-  const approximate = new Date(ms).toISOString();
-  if (BASIC_TIME.test(text)) return { iso: approximate, isExact: true };
-  if (!UNIX_TIME.test(text)) {
-    // `parseTime` has ignored the fraction.
-    const fraction = /:\d\d\.(\d+)/.exec(text)?.[1] ?? "0";
-    return { iso: `${approximate.slice(0, 19)}.${fraction.slice(0, 6)}Z`, isExact: !/[1-9]/.test(fraction.slice(6)) };
-  }
-
-  const time = Decimal.parse(text);
-  if (!time || Math.abs(time.scale) > MAX_SCALE) return { iso: approximate, isExact: false };
-  const shift = 6 - 3 * unixUnit(Number(text)) - time.scale;
-  const scaled = time.coefficient * powerOfTen(Math.max(shift, 0));
-  const divisor = powerOfTen(Math.max(-shift, 0));
-  const remainder = scaled % divisor;
-  const microseconds = scaled / divisor - (remainder < 0n ? 1n : 0n);
-  return { iso: formatIsoInstant(microseconds * 1000n), isExact: remainder === 0n };
-}
-
-function withSeparators(text: string): string | undefined {
-  const [, year, month, day, hour = "00", minute = "00", second = "00", zone = ""] = BASIC_TIME.exec(text) ?? [];
-  return year && `${year}-${month}-${day}T${hour}:${minute}:${second}${zone}`;
-}
-
-/** The size of a Unix time tells its unit: 0 for seconds, and 1 to 3 for milli-, micro- and nanoseconds. */
-function unixUnit(time: number): number {
-  let unit = 0;
-  while (unit < 3 && Math.abs(time) >= MAX_UNIX_SECONDS * 1000 ** unit) unit++;
-  return unit;
-}
-
-/** Returns milliseconds since 1970, or NaN. */
-function parseTime(text: string): number {
-  const separated = withSeparators(text);
-  if (separated) return parseTime(separated);
-  if (UNIX_TIME.test(text)) {
-    const time = Number(text);
-    const unit = unixUnit(time);
-    return Math.floor(unit === 0 ? time * 1000 : time / 1000 ** (unit - 1));
-  }
-  try {
-    const time = DATE.test(text) ? `${text}T00:00:00` : text.replace(/(?<=:\d\d)\.\d+/, "");
-    return Number(readTimestamp(time, 3));
-  } catch {
-    return Number.NaN;
-  }
+export function hasFolder({ epochMilliseconds }: DateTime): boolean {
+  return epochMilliseconds >= FIRST_MS && epochMilliseconds < END_MS;
 }
