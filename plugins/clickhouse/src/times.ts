@@ -1,5 +1,5 @@
-/** Validates dates and times. Depending on its version and settings, ClickHouse clamps, wraps or moves those that do not fit. */
-import { InvalidValue, parseDate, readTime, readTimestamp } from "@mqb/sdk/tables";
+/** Spells and validates dates and times. Depending on its version and settings, ClickHouse clamps, wraps or moves those that do not fit. */
+import { InvalidValue, parseDate, readDateTime, readTime, readTimestamp, TimeZone } from "@mqb/sdk/tables";
 
 /** Returns why a string cannot be stored unchanged, or `undefined` if it can. */
 type TimeValidator = (text: string) => string | undefined;
@@ -7,14 +7,32 @@ type TimeValidator = (text: string) => string | undefined;
 /** The first and the last value, in UTC. */
 export type TimeRange = readonly [first: string, last: string];
 
-const DAY_MS = 86_400_000;
-const MAX_CACHED_DAYS = 10_000;
 const MAX_TIME_SECONDS = 1000n * 3600n;
-const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(\.\d+)?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+/** These test for the spellings that the server reads as mqb does. It would guess the meaning of others. */
+const SERVER_DATE = /^\d{4}-\d\d-\d\d$/;
+const SERVER_TIMESTAMP = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::[0-5]\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+
+/** Rewrites a date that the server would not read. Other text is unchanged, for the validator to reject. */
+export function toServerDate(text: string): string {
+  return SERVER_DATE.test(text) ? text : (readDateTime(text)?.toString() ?? text);
+}
+
+/**
+ * Rewrites a timestamp that the server would not read. Other text is unchanged, for the validator to reject.
+ * @param isUtc A time without an offset is in UTC. The server would read it in the column's time zone.
+ */
+export function toServerTimestamp(text: string, isUtc: boolean): string {
+  const isReadable = SERVER_TIMESTAMP.test(text);
+  const time = isReadable && !isUtc ? undefined : readDateTime(text);
+  if (!time) return text;
+
+  if (time.offset !== undefined) return isReadable ? text : time.toUtc().toString();
+  return (isUtc ? time.toUtc() : time).toString();
+}
 
 export function dateValidator([first, last]: TimeRange): TimeValidator {
   return reporting((text) => {
-    if (!/^\d{4}-\d\d-\d\d$/.test(text)) return "expected a date such as 2024-01-02";
+    if (!SERVER_DATE.test(text)) return "expected a date such as 2024-01-02";
     parseDate(text);
     return text >= first && text <= last ? undefined : `expected a date from ${first} to ${last}`;
   });
@@ -33,20 +51,24 @@ export function timeValidator(precision: number): TimeValidator {
 /** @param zone The time zone of values without an offset, or `undefined` for UTC. */
 export function timestampValidator([first, last]: TimeRange, precision: number, zone?: string): TimeValidator {
   const [min, max] = [readTimestamp(first, 9), readTimestamp(last, 9)];
-  const offsetOf = zone === undefined ? () => 0 : zoneOffsets(zone);
+  const timeZone = zone === undefined ? undefined : TimeZone.find(zone);
   const outOfRange = `expected a time from ${first} to ${last} UTC`;
   return reporting((text) => {
-    const [, day, minute = "00:00", second = ":00", fraction = "", offset] = TIMESTAMP.exec(text) ?? [];
-    if (!day) return "expected a string such as 2024-01-02 or 2024-01-02T03:04:05Z";
+    if (!SERVER_TIMESTAMP.test(text)) return "expected a string such as 2024-01-02 or 2024-01-02T03:04:05Z";
     // The server replaces the year 0000 with the current year.
-    if (day.startsWith("0000")) return outOfRange;
-    if (/[1-9]/.test(fraction.slice(precision + 1))) return `the time has more than ${precision} fractional digits`;
-    let instant = readTimestamp(`${day}T${minute}${second}${fraction}${offset ?? ""}`, 9);
-    if (offset === undefined) {
-      const offsetMs = offsetOf(Number(instant / 1_000_000n));
-      if (offsetMs === undefined) return `the time does not exist in ${zone}; add its offset`;
-      instant -= BigInt(offsetMs) * 1_000_000n;
+    if (text.startsWith("0000")) return outOfRange;
+
+    let time = readDateTime(text);
+    if (!time) return "it is not a valid timestamp";
+    if (!time.fitsDigits(precision)) return `the time has more than ${precision} fractional digits`;
+    if (zone !== undefined && time.offset === undefined) {
+      if (!timeZone) return `the time zone ${zone} is unknown; add the time's offset`;
+      time = time.inZone(timeZone);
+      const isSkipped = timeZone.offsetAt(time.epochMilliseconds) !== time.offset;
+      if (isSkipped) return `the time does not exist in ${zone}; add its offset`;
     }
+
+    const instant = time.epochUnits(9);
     return instant >= min && instant <= max ? undefined : outOfRange;
   });
 }
@@ -59,24 +81,5 @@ function reporting(validate: TimeValidator): TimeValidator {
       if (error instanceof InvalidValue) return error.message;
       throw error;
     }
-  };
-}
-
-/** Returns a function from a local time to its offset, or to `undefined` if the clocks skipped it. Both are in milliseconds. */
-function zoneOffsets(timeZone: string): (local: number) => number | undefined {
-  let format: Intl.DateTimeFormat | undefined;
-  const offsetAt = (instant: number): number => {
-    format ??= new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
-    const [, sign, hours = 0, minutes = 0, seconds = 0] =
-      /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.format(instant)) ?? [];
-    return (sign === "-" ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
-  };
-  const days = new Map<number, readonly [before: number, after: number]>();
-  return (local) => {
-    const day = Math.floor(local / DAY_MS);
-    if (days.size >= MAX_CACHED_DAYS) days.clear();
-    if (!days.has(day)) days.set(day, [offsetAt((day - 1) * DAY_MS), offsetAt((day + 2) * DAY_MS)]);
-    const offsets = days.get(day)!;
-    return offsets[0] === offsets[1] ? offsets[0] : offsets.find((offset) => offsetAt(local - offset) === offset);
   };
 }

@@ -20,6 +20,7 @@ import { hasBinaryLeaves, hasMark, leafType } from "./column-types.ts";
 import { type Inference, inferenceOf } from "./inferred-columns.ts";
 import { stringOf } from "./row.ts";
 import { type Column, misfit, type Table } from "./table.ts";
+import { toServerDate, toServerTimestamp } from "./times.ts";
 import {
   type Converter,
   compileLeaves,
@@ -34,7 +35,6 @@ import { isRounded, ROUNDINGS } from "./validate.ts";
 
 const NUMERIC = /^(?:U?Int\d|Decimal|B?Float)/;
 const BIT_STRING = /^bit(?: varying)?(?:\(\d+\))?$/;
-const HAS_OFFSET = /[T ].*[Z+-]/;
 
 export function describedColumn(source: TableDescription | undefined, name: string): ColumnDescription | undefined {
   return source?.columns.find((column) => column.name === name || columnName(column.name) === name);
@@ -131,15 +131,18 @@ function leafConverter(
   { timezone, isLenient }: Table,
 ): Converter | undefined {
   const source = described && leafType(described.type);
+  if (isDateTime(leaf)) {
+    const isUtc = source?.kind === "timestamp" && source.utc && localZone(leaf, timezone) !== undefined;
+    return (value) => (typeof value === "string" ? toServerTimestamp(value, isUtc) : value);
+  }
+  if (leaf.name === "Date" || leaf.name === "Date32")
+    return (value) => (typeof value === "string" ? toServerDate(value) : value);
+
   switch (source?.kind) {
     case "boolean":
       return readBoolean;
     case "binary":
       return bytesConverter(source, leaf);
-    case "timestamp":
-      // The server would read an instant without an offset in the column's time zone.
-      if (!source.utc || !isDateTime(leaf) || localZone(leaf, timezone) === undefined) return undefined;
-      return (value) => (typeof value === "string" && !HAS_OFFSET.test(value) ? `${value}Z` : value);
     case "integer":
     case "decimal":
     case "float":

@@ -1,10 +1,11 @@
 import { describeError } from "@mqb/sdk";
+import { TimeZone } from "@mqb/sdk/tables";
 import type { Scheduler } from "@mqb/sdk/unstable";
 import { Cron } from "croner";
 
 /** Compiles a cron expression. Without a callback, `Cron` only computes times and starts no timer. */
 export const parseCron: Scheduler["parse"] = (expression, timezone) => {
-  if (!isTimeZone(timezone)) return { field: "timezone", reason: `"${timezone}" is not a time zone` };
+  if (!TimeZone.find(timezone)) return { field: "timezone", reason: `"${timezone}" is not a time zone` };
   const invalid = (cause: string) =>
     ({ field: "cron", reason: `"${expression}" is not a valid cron expression: ${cause}` }) as const;
   // `Cron` would take it for a date.
@@ -18,12 +19,3 @@ export const parseCron: Scheduler["parse"] = (expression, timezone) => {
     return invalid(describeError(error).replace(/^Cron\w+: |\.$/g, ""));
   }
 };
-
-function isTimeZone(timeZone: string): boolean {
-  try {
-    new Intl.DateTimeFormat("en", { timeZone });
-    return true;
-  } catch {
-    return false;
-  }
-}

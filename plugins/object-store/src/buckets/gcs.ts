@@ -11,6 +11,7 @@ import {
   STATE_FOLDER,
   type Staging,
 } from "@mqb/dataset";
+import { readDateTime } from "@mqb/sdk/tables";
 import { loadPeer } from "../errors.ts";
 import type { Location } from "../location.ts";
 
@@ -95,7 +96,7 @@ function gcsStaging(bucket: GcsBucket, folder: string): Staging {
 
 function infoOf({ name, metadata }: File): ObjectInfo {
   // `updated` also changes with the object's metadata.
-  const modifiedMs = Date.parse(metadata.timeCreated ?? metadata.updated ?? "");
+  const modifiedMs = readDateTime(metadata.timeCreated ?? metadata.updated ?? "")?.epochMilliseconds ?? Number.NaN;
   return { key: name, size: Number(metadata.size ?? 0), version: String(metadata.generation), modifiedMs };
 }
 

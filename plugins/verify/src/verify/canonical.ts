@@ -1,6 +1,13 @@
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
 import type { ReadableColumn } from "@mqb/sdk/commands";
-import { type ColumnType, compileConverter, type ValueConverter } from "@mqb/sdk/tables";
+import {
+  type ColumnType,
+  compileConverter,
+  DateTime,
+  readDateTime,
+  TimeZone,
+  type ValueConverter,
+} from "@mqb/sdk/tables";
 import { type ColumnInfo, storageOf } from "@mqb/sql/unstable";
 import { readableOf } from "./reader-side.ts";
 
@@ -8,7 +15,6 @@ import { readableOf } from "./reader-side.ts";
 type Canonicalizer = (value: JsonValue) => string;
 
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,4}))?$/i;
-const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d:\d\d)(\.\d+)? ?(Z|[+-]\d\d(?::\d\d)?)?)?$/;
 const PADDING = /(?<!\0)\0+$/;
 const BPCHAR = "pg_catalog.bpchar";
 const TRUE = new Set(["true", "t", "1", "\u0001"]);
@@ -50,11 +56,13 @@ function asWritten(
   if (leafOf(compareAs)?.kind === "binary" && leafOf(type)?.kind === "string")
     return compileConverter(type, () => (value) => Buffer.from(text(value)).toString("hex"));
   if (compareAs?.kind !== "timestamp" || compareAs.utc || timeZone === undefined) return undefined;
-  // This locale writes dates as ISO 8601 does.
-  const format = new Intl.DateTimeFormat("sv-SE", { timeZone, dateStyle: "short", timeStyle: "medium" });
+
+  const zone = TimeZone.find(timeZone);
+  if (!zone) throw new Error(`the time zone ${timeZone} is unknown`);
   return (value) => {
-    const local = format.format(new Date(`${text(value).slice(0, 19)}Z`)).padStart(19, "0");
-    return local + text(value).slice(19, -1);
+    const time = readDateTime(text(value))?.toUtc();
+    if (!time) return value;
+    return new DateTime(time.days, time.seconds + zone.offsetAt(time.epochMilliseconds), time.fraction).toString();
   };
 }
 
@@ -140,10 +148,12 @@ function canonicalNumber(number: string): string {
 
 /** A value without an offset counts as UTC. */
 function canonicalTimestamp(value: string): string {
-  const [, date, time = "00:00:00", fraction = "", zone = "Z"] = TIMESTAMP.exec(value) ?? [];
-  if (date === undefined) return value;
-  const instant = /[1-9]/.test(zone) ? new Date(`${date}T${time}${zone.padEnd(6, ":00")}`).toJSON() : undefined;
-  return `${instant?.slice(0, 19) ?? `${date}T${time}`}${trimFraction(fraction)}`;
+  const time = readDateTime(value);
+  // MySQL's zero dates name no day, but are equal in columns of any precision.
+  if (!time) return value.replace(/[T ]00:00:00(?:\.0+)?Z?$/, "");
+
+  const fraction = trimFraction(`.${time.fraction}`).slice(1);
+  return new DateTime(time.days, time.seconds - (time.offset ?? 0), fraction).toString();
 }
 
 function trimFraction(fraction: string): string {
