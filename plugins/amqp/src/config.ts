@@ -10,6 +10,7 @@ import {
   messageField,
   milliseconds,
 } from "@mqb/sdk";
+import { readDateTime, readDuration } from "@mqb/sdk/tables";
 import * as z from "zod";
 
 /** The limit of AMQP's short strings: names, routing keys and most properties. */
@@ -19,8 +20,8 @@ export const URL_PARAMETERS = ["heartbeat", "frame_max", "channel_max", "connect
 
 /** The values of `stream_offset` that every queue accepts, because it has only one position to read from. */
 export const ANY_QUEUE_OFFSETS: readonly unknown[] = ["first", "next"];
+/** Tests for an age in RabbitMQ's own units, which include months and years. The broker gets it as it is written. */
 export const INTERVAL = /^\d+[YMDhms]$/;
-const TIME = /^\d{4}-\d\d-\d\d(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/;
 
 const options = z.strictObject({
   url: z.string().meta({
@@ -83,7 +84,7 @@ const options = z.strictObject({
   }),
   stream_offset: field(z.union([z.string(), integer(0)]), "next", {
     description:
-      "Where to start in a stream queue: `first`, `last` (its last chunk), `next`, an offset, a time such as `2026-01-31T12:00:00Z`, or an age such as `1h` or `7D`.",
+      "Where to start in a stream queue: `first`, `last` (its last chunk), `next`, an offset, a time such as `2026-01-31T12:00:00Z` (in UTC unless it has an offset), or an age such as `1h` or `7d`. RabbitMQ's units `D`, `M` and `Y` work too.",
     "x-mqb-side": "input",
   }),
   cursor_id: z.string().min(1).nullish().meta({
@@ -205,10 +206,9 @@ export function check(config: Config, { side }: CheckContext): Diagnostic[] {
 
 function checkReading(config: Config, report: Diagnostics): void {
   const offset = String(config.stream_offset);
-  const isTime = TIME.test(offset) && !Number.isNaN(Date.parse(offset));
-  if (!/^(?:first|last|next|\d{1,15})$/.test(offset) && !INTERVAL.test(offset) && !isTime) {
-    const hint =
-      "use first, last, next, an offset, a time with a zone such as 2026-01-31T12:00:00Z, or an age such as 1h";
+  const isTimeOrAge = INTERVAL.test(offset) || (readDateTime(offset) ?? readDuration(offset)) !== undefined;
+  if (!/^(?:first|last|next|\d{1,15})$/.test(offset) && !isTimeOrAge) {
+    const hint = "use first, last, next, an offset, a time such as 2026-01-31T12:00:00Z, or an age such as 1h";
     report.error("stream_offset", `"${offset}" is not a position in a stream`, hint);
   }
   if (config.peek_last != null && !config.peek) report.error("peek_last", "peek_last requires peek", "set peek: true");

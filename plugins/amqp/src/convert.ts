@@ -15,6 +15,7 @@ import {
   tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { Message as Delivery, Options } from "amqplib";
 import { type Config, checkName, MAX_NAME_BYTES } from "./config.ts";
 import { fieldToText, readTable, textToHeader } from "./field-table.ts";
@@ -141,8 +142,9 @@ function parseBinary(metadata: ReadonlyMap<string, string>): Map<string, Buffer>
   const strings = new Map<string, Buffer>();
   for (const [key, base64] of entries) {
     const property = PROPERTIES.get(key);
-    const bytes = Buffer.from(typeof base64 === "string" ? base64 : "", "base64");
-    if (isUtf8(bytes) || bytes.length > MAX_NAME_BYTES || (property && property.parse !== shortString)) continue;
+    const bytes = typeof base64 === "string" ? readBase64(base64) : undefined;
+    if (!bytes || isUtf8(bytes) || bytes.length > MAX_NAME_BYTES) continue;
+    if (property && property.parse !== shortString) continue;
     if (bytes.toString() === (property ? metadata.get(key) : key)) strings.set(property?.name ?? key, bytes);
   }
   return strings;

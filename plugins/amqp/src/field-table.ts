@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { readBase64 } from "@mqb/sdk/tables";
 import { checkName } from "./config.ts";
 
 /** A header value and its AMQP type. Scalars are text, so that JSON preserves them exactly. */
@@ -162,8 +163,8 @@ function toHeader([type, value]: Field): unknown {
   ensure(typeof value === "string");
   if (type === "string") return value;
   if (type === "void" && value === "") return null;
-  if (type === "bytes" && Buffer.from(value, "base64").toString("base64") === value)
-    return Buffer.from(value, "base64");
+  const bytes = type === "bytes" ? readBase64(value) : undefined;
+  if (bytes) return bytes;
   const scalar = SCALARS_BY_TYPE.get(type);
   ensure(scalar !== undefined);
   return { "!": type, value: scalar.parse(value) };

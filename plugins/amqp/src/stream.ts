@@ -13,6 +13,7 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { addressOf } from "@mqb/sdk/commands";
+import { readDateTime, readDuration } from "@mqb/sdk/tables";
 import type { Channel, ConsumeMessage } from "amqplib";
 import { capabilities } from "./capabilities.ts";
 import type { Client } from "./client.ts";
@@ -88,10 +89,16 @@ async function findRange(context: Context, position: string | undefined): Promis
   if (start === "first") return { first: 0, last };
   if (start === "next") return { first: last + 1, last };
   if (/^\d+$/.test(start)) return { first: Number(start), last };
-  const isTime = start !== "last" && !INTERVAL.test(start);
-  const time: Start = { "!": "timestamp", value: Math.floor(Date.parse(start) / 1000) };
-  const [first = last + 1] = await sample(context, isTime ? time : start, 1);
+  const [first = last + 1] = await sample(context, toBrokerStart(start), 1);
   return { first, last };
+}
+
+/** Converts a time or an age to the broker's form, which has whole seconds. Rounding never skips a message. */
+function toBrokerStart(start: string): Start {
+  if (start === "last" || INTERVAL.test(start)) return start;
+  const time = readDateTime(start);
+  if (time) return { "!": "timestamp", value: Math.max(0, Math.floor(time.epochMilliseconds / 1000)) };
+  return `${Math.ceil(readDuration(start)! / 1000)}s`;
 }
 
 /** Returns -1 for an empty stream. The message count cannot tell, because it is several seconds old. */

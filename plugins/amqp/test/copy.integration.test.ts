@@ -150,7 +150,18 @@ it("drains the whole backlog of a priority queue although newer messages overtak
 describe("a stream queue", () => {
   it("starts at stream_offset", async () => {
     const queue = await createQueue(STREAM, BODIES);
-    const starts = { first: BODIES, 3: ["d", "e"], 99: [], last: ["e"], next: [], "1h": BODIES, "2999-01-01": [] };
+    const starts = {
+      first: BODIES,
+      3: ["d", "e"],
+      99: [],
+      last: ["e"],
+      next: [],
+      "1h": BODIES,
+      "15min": BODIES,
+      "2999-01-01": [],
+      "2999-01-01 12:00:00+00": [],
+      "1969-01-01T12:00": BODIES,
+    };
     const results = Object.keys(starts).map(async (start) => [start, await read({ queue, stream_offset: start })]);
     expect(Object.fromEntries(await Promise.all(results))).toEqual(starts);
   });

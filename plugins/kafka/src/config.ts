@@ -1,5 +1,6 @@
 import { tlsSchema } from "@mqb/net";
 import { headersField, isTemplate, messageField } from "@mqb/sdk";
+import { readDateTime } from "@mqb/sdk/tables";
 import { literalsOf } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
@@ -72,12 +73,12 @@ const oauth2 = z.strictObject({
 
 /** The search for the newest records keeps their offsets in memory. */
 const MAX_NEWEST = 1_000_000;
-const isoTime = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
 
 /** Milliseconds since the epoch. A number needs 12 digits: an offset or a time in seconds would silently mean 1970. */
 function timeOf(value: string | number): number | undefined {
   if (/^\d{12,15}$/.test(`${value}`)) return Number(value);
-  return isoTime.safeParse(value).success ? Math.max(0, Date.parse(`${value}`)) : undefined;
+  const time = readDateTime(`${value}`);
+  return time && Math.max(0, time.epochMilliseconds);
 }
 
 const endTime = z.union([z.string(), z.int()]).transform((value, context) => {
@@ -155,13 +156,13 @@ export const kafkaSchema = z
     start_from: startPosition.nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Where to start reading a partition that has no committed offset. Write `earliest`, `latest`, an ISO 8601 time, milliseconds since the epoch, or an age such as `1h` (not in mq-bridge syntax). Without a group, `-5` starts at the newest five records of the whole topic. Default: `earliest`, but in mq-bridge syntax without `group_id` or `--drain`, the end of the topic at the first start. If you set it without a group, it applies at every start.",
+        "Where to start reading a partition that has no committed offset. Write `earliest`, `latest`, an ISO 8601 time (in UTC unless it has an offset), milliseconds since the epoch, or an age such as `1h` (not in mq-bridge syntax). Without a group, `-5` starts at the newest five records of the whole topic. Default: `earliest`, but in mq-bridge syntax without `group_id` or `--drain`, the end of the topic at the first start. If you set it without a group, it applies at every start.",
       examples: ["2026-01-31T12:00:00Z", -5],
     }),
     until: endTime.nullish().meta({
       "x-mqb-side": "input",
       description:
-        "Stop reading each partition before its first record at or after this time. Write an ISO 8601 time or milliseconds since the epoch. It requires `peek` and `--drain`, which `mqb copy` without a group sets for you.",
+        "Stop reading each partition before its first record at or after this time. Write an ISO 8601 time (in UTC unless it has an offset) or milliseconds since the epoch. It requires `peek` and `--drain`, which `mqb copy` without a group sets for you.",
       examples: ["2026-01-31T13:00:00Z"],
     }),
     offset: z.int().min(-MAX_NEWEST).nullish().meta({

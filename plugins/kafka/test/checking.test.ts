@@ -2,6 +2,7 @@ import { checkRoute, createRegistry } from "@mqb/core";
 import standard from "@mqb/standard";
 import { CollectingPublisher, fakePlugin, ScriptedConsumer } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
+import { kafkaSchema } from "../src/config.ts";
 import plugin, { type KafkaOptions } from "../src/index.ts";
 
 const registry = createRegistry([
@@ -22,6 +23,14 @@ function problems(side: "input" | "output", kafka: KafkaOptions, route = "r"): s
 }
 
 const URL = "k1:9092,k2:9092";
+
+it.each(["2026-02-01T12:00:00Z", "2026-02-01 13:00:00+01", "2026-02-01T12:00", "1769947200000"])(
+  "reads the time %s",
+  (time) => {
+    const ms = Date.UTC(2026, 1, 1, 12);
+    expect(kafkaSchema.parse({ url: URL, start_from: time, until: time })).toMatchObject({ start_from: ms, until: ms });
+  },
+);
 
 describe("a kafka configuration", () => {
   it("is valid with brokers and a topic, which defaults to the route name", () => {
@@ -52,7 +61,7 @@ describe("a kafka configuration", () => {
     ],
     ["a pattern as the output topic", "output", { url: URL, topic: "^a" }, /one topic/],
     ["an invalid pattern", "input", { url: URL, topic: "^(" }, /not a valid topic pattern/],
-    ["a start time without a zone", "input", { url: URL, start_from: "2026-01-31T12:00:00" }, /start_from.*must be/],
+    ["a start on no day", "input", { url: URL, start_from: "2026-02-30T12:00:00" }, /start_from.*must be/],
     ["a start time in seconds", "input", { url: URL, start_from: 1_769_860_800 }, /start_from.*must be/],
     ["a token provider that is a string", "input", { url: URL, token_provider: "t" as never }, /must be a function/],
     [

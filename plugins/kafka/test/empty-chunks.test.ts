@@ -13,6 +13,7 @@ async function fetched(from: number): Promise<FetchedRecords> {
     partitions: 1,
     partitioner: partitionerOf("consistent"),
     maxRecords: 10,
+    onInvalidKey: () => expect.unreachable(),
     maxBytes: 10_000,
   };
   const [chunk] = encodeBatch(batchOf(["a", "b", "c"].map((text) => new Message(text))), options);

@@ -101,6 +101,7 @@ describe("the headers of a record", () => {
     ["an object", "{}"],
     ["a number in a list", "[1]"],
     ["a name alone in a list", '[["a"]]'],
+    ["a b64 value that is not Base64", '[["a",{"b64":"/w!=="}]]'],
     ["a numeric b64 value", '[["a",{"b64":1}]]'],
     ["deeply nested", "[".repeat(100_000)],
   ])("fall back to the metadata if the serialized entry is %s", (_, text) => {

@@ -12,7 +12,7 @@ const SMALL_RECORDS = { configEntries: [{ name: "max.message.bytes", value: "200
 const valuesIn = async (topic: string) => (await readAll(topic)).map(({ message }) => `${message.value}`);
 
 /** Returns the outcome of each message, the keys that were stored, and the warnings. */
-async function sendKeyed(partition_key: string, messages: readonly Message[], stopsAtFailure = false) {
+async function sendKeyed(partition_key: string | undefined, messages: readonly Message[], stopsAtFailure = false) {
   const topic = await topicWith([], SMALL_RECORDS);
   const log = recordingLogger();
   const output = await openOutput({ url: KAFKA_URL, topic, partition_key }, { log, stopsAtFailure });
@@ -49,6 +49,18 @@ await withKafka(() => {
         codes: ["accepted", "MQB_REJECTED", "MQB_NOT_ATTEMPTED"],
         keys: ["k-1"],
       });
+    });
+  });
+
+  it("rejects a message whose binary key is not Base64", async () => {
+    const messages = ["YQ==", "not Base64", "Yg"].map((key) => new Message("x", { "mqb.kafka.key_base64": key }));
+    expect(await sendKeyed(undefined, messages)).toMatchObject({
+      codes: ["accepted", "MQB_REJECTED", "accepted"],
+      keys: ["a", "b"],
+    });
+    expect(await sendKeyed(undefined, messages, true)).toMatchObject({
+      codes: ["accepted", "MQB_REJECTED", "MQB_NOT_ATTEMPTED"],
+      keys: ["a"],
     });
   });
 

@@ -104,6 +104,7 @@ function brokerWith(behaviors: Behavior[], extra: readonly [string, string][] = 
       partitions: 1,
       partitioner: partitionerOf("random"),
       maxRecords: 1,
+      onInvalidKey: () => expect.unreachable(),
       maxBytes: 1e6,
     });
     const all: WriteResult[] = [];

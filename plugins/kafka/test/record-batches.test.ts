@@ -15,6 +15,7 @@ const OPTIONS = {
   partitioner: partitionerOf("consistent"),
   maxRecords: 1000,
   maxBytes: 1_000_000,
+  onInvalidKey: () => expect.unreachable(),
 };
 const read = { codecs, checks: true, aborted: [] };
 

@@ -1,5 +1,6 @@
 import { tlsSchema } from "@mqb/net";
 import { errors, headersField, integer, messageField, milliseconds } from "@mqb/sdk";
+import { readDateTime } from "@mqb/sdk/tables";
 import * as z from "zod";
 
 /** Applied on use, because an explicit value must match an existing consumer while a default need not. */
@@ -12,13 +13,24 @@ export const DEFAULTS = {
 /** The value of a stream limit that has none. */
 export const UNLIMITED = -1;
 
-const isoTime = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
+/** Returns `undefined` for text that is not a time in the range of `Date`. */
+function dateOf(text: string): Date | undefined {
+  const date = new Date(readDateTime(text)?.epochMilliseconds ?? Number.NaN);
+  return Number.isNaN(date.getTime()) ? undefined : date;
+}
+
+const endTime = z.string().transform((text, context) => {
+  const date = dateOf(text);
+  if (!date) context.addIssue("must be a time such as 2026-01-31T12:00:00Z");
+  return date ?? z.NEVER;
+});
 /** Yields a sequence, a time, or the negated number of messages before the end. */
 const startPosition = z.union([z.string(), z.int()]).transform((value, context) => {
   if (value === "earliest") return 1;
   if (value === "latest") return 0;
   if (/^-?[1-9]\d{0,14}$/.test(`${value}`)) return Number(value);
-  if (isoTime.safeParse(value).success) return new Date(value);
+  const date = dateOf(`${value}`);
+  if (date) return date;
   context.addIssue(
     "must be earliest, latest, a stream sequence, a time such as 2026-01-31T12:00:00Z, or -N for the last N messages",
   );
@@ -163,13 +175,13 @@ export const natsSchema = z
     start_from: startPosition.nullish().meta({
       ...input,
       description:
-        "Where a new consumer starts: `earliest`, `latest`, a stream sequence, a time, or `-N` for the last N messages that match `subject`. A copy also accepts an age such as `1h`.",
+        "Where a new consumer starts: `earliest`, `latest`, a stream sequence, a time (in UTC unless it has an offset), or `-N` for the last N messages that match `subject`. A copy also accepts an age such as `1h`.",
       examples: [-5, 1000, "2026-01-31T12:00:00Z"],
     }),
-    until: isoTime.nullish().meta({
+    until: endTime.nullish().meta({
       ...input,
       description:
-        "End before the first message that was stored at or after this time. Requires `drain_end: backlog`, as in a copy.",
+        "End before the first message that was stored at or after this time (in UTC unless it has an offset). Requires `drain_end: backlog`, as in a copy.",
       examples: ["2026-01-31T13:00:00Z"],
     }),
     allow_work_queue: flag.meta({

@@ -32,6 +32,8 @@ describe("a nats configuration", () => {
     ["input", "max_deliveries", { stream: "a", max_deliveries: 3, no_jetstream: true }],
     ["input", "start_from", { stream: "a", start_from: 0 }],
     ["input", "start_from", { stream: "a", start_from: -1, deliver_policy: "new" }],
+    ["input", "start_from", { stream: "a", start_from: "999999-01-01" }],
+    ["input", "until", { stream: "a", until: "2026-02-30" }],
     ["input", "peek", { stream: "a", no_jetstream: true, peek: true }],
     ["output", "stream_subject", { subject: "a.b", stream: "a", stream_subject: "b.>" }],
     ["output", "inbox_prefix", { subject: "a", inbox_prefix: "_INBOX_a.>" }],

@@ -93,7 +93,11 @@ await withServer("nats", url, () => {
       const start = Date.parse((stored["message"] as { time: string }).time) + 1;
       await expect.poll(() => Date.now()).toBeGreaterThan(start);
       await publish("aa");
-      expect(await run(source({ stream, start_from: new Date(start).toISOString() }))).toEqual(["4", "5"]);
+      const iso = new Date(start).toISOString();
+      for (const time of [iso, iso.replace("Z", ""), iso.replace("T", " ").replace("Z", "+00")]) {
+        expect(await run(source({ stream, start_from: time }))).toEqual(["4", "5"]);
+        expect(await run(source({ stream, until: time }))).toEqual(["1", "2", "3"]);
+      }
     });
 
     it("follows the last messages", async () => {

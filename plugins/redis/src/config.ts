@@ -10,6 +10,7 @@ import {
   messageField,
   milliseconds,
 } from "@mqb/sdk";
+import { readDateTime } from "@mqb/sdk/tables";
 import * as z from "zod";
 import { parseUrl } from "./url.ts";
 
@@ -18,7 +19,18 @@ const OUTPUT = { "x-mqb-side": "output" } as const;
 const KEY_TEMPLATE = { ...OUTPUT, "x-mqb-template": "required", "x-mqb-literal-braces": true } as const;
 const name = z.string().min(1).nullish();
 
-const isoTime = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
+/** Returns the entry id at which a time begins, or `undefined` if the text is not a time. */
+function idOfTime(text: string): string | undefined {
+  const time = readDateTime(text);
+  return time && `${Math.max(0, time.epochMilliseconds)}`;
+}
+
+/** Yields an entry id. */
+const endTime = z.string().transform((text, context) => {
+  const id = idOfTime(text);
+  if (id === undefined) context.addIssue("must be a time such as 2026-01-31T12:00:00Z");
+  return id ?? z.NEVER;
+});
 /** Yields an entry id as a string, or the negated number of entries before the end. */
 const startPosition = z.union([z.string(), z.int()]).transform((value, context) => {
   const text = `${value}`;
@@ -26,7 +38,8 @@ const startPosition = z.union([z.string(), z.int()]).transform((value, context) 
   if (text === "latest" || text === "$") return 0;
   if (/^-[1-9]\d{0,14}$/.test(text)) return Number(text);
   if (/^\d{1,19}(?:-\d{1,19})?$/.test(text)) return text;
-  if (isoTime.safeParse(text).success) return `${Math.max(0, Date.parse(text))}`;
+  const id = idOfTime(text);
+  if (id !== undefined) return id;
   context.addIssue(
     "must be earliest, latest, an entry id, a time such as 2026-01-31T12:00:00Z, or -N for the last N entries",
   );
@@ -117,13 +130,13 @@ const options = z.strictObject({
   start_from: startPosition.nullish().meta({
     ...INPUT,
     description:
-      "The first entry of a new group or a subscriber: `earliest`, `latest`, an entry id, a time, or `-N` for the last N entries; in a copy also an age such as `1h`. Takes precedence over `read_from_start`.",
+      "The first entry of a new group or a subscriber: `earliest`, `latest`, an entry id, a time (in UTC unless it has an offset), or `-N` for the last N entries; in a copy also an age such as `1h`. Takes precedence over `read_from_start`.",
     examples: [-5, "1767225600000-0", "2026-01-31T12:00:00Z"],
   }),
-  until: isoTime.nullish().meta({
+  until: endTime.nullish().meta({
     ...INPUT,
     description:
-      "End before the first entry at or after this time. Requires reading without a group and `drain_end: backlog`, as in a copy.",
+      "End before the first entry at or after this time (in UTC unless it has an offset). Requires reading without a group and `drain_end: backlog`, as in a copy.",
     examples: ["2026-01-31T13:00:00Z"],
   }),
   peek: field(z.boolean(), false, {

@@ -13,7 +13,7 @@ import {
   tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
+import { isJsonArray, isJsonObject, type JsonValue, parseJson, readBase64, writeJson } from "@mqb/sdk/tables";
 import type { Config } from "./config.ts";
 
 /** A stream entry. `fields` alternates names and values. */
@@ -243,6 +243,5 @@ export function parsePairs(text: Buffer): Pair[] | undefined {
 export function parseValue(json: JsonValue): Value | undefined {
   if (typeof json === "string") return json;
   const base64 = isJsonObject(json) && json.size === 1 ? json.get("base64") : undefined;
-  const bytes = typeof base64 === "string" ? Buffer.from(base64, "base64") : undefined;
-  return bytes?.toString("base64") === base64 ? bytes : undefined;
+  return typeof base64 === "string" ? readBase64(base64) : undefined;
 }

@@ -103,7 +103,7 @@ async function findRange(context: ConnectorContext<Config, Client>): Promise<Ran
   const isRelative = config.start_from == null ? !readsFromStart(config) : typeof config.start_from === "number";
   const newest = isRelative || context.drain?.endsAtBacklog ? await newestId(client, stream) : START;
   const group = config.subscriber_mode ? undefined : await groupInfo(client, stream, groupOf(config, context));
-  const until = config.until == null ? newest : predecessor(`${Math.max(0, Date.parse(config.until))}`);
+  const until = config.until == null ? newest : predecessor(config.until);
   if (config.until != null && !context.drain?.endsAtBacklog) {
     throw errors.INVALID_CONFIG(
       { target: context.target, reason: "until requires a drain that ends at the backlog" },

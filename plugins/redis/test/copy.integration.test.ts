@@ -69,10 +69,15 @@ describe("where a copy starts", () => {
   });
 
   it.each([{}, { group: "g" }])("start_from includes the entry that it names (%j)", async (group) => {
-    for (const start_from of ["3-0", 3, "2-1", "1970-01-01T00:00:00.003Z", -2]) {
+    for (const start_from of ["3-0", 3, "2-1", "1970-01-01T00:00:00.003Z", "1970-01-01 00:00:00.003", -2]) {
       const { source } = await createStream(4);
       expect(await read(source({ ...group, start_from }))).toEqual(rows(3, 4));
     }
+  });
+
+  it.each(["1970-01-01T00:00:00.003Z", "1970-01-01 01:00:00.003+01"])("until %s excludes its entry", async (until) => {
+    const { source } = await createStream(4);
+    expect(await read(source({ until }))).toEqual(rows(1, 2));
   });
 
   it("start_from takes both ends by name", async () => {

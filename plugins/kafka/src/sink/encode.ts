@@ -1,5 +1,5 @@
 import { idToBytes, type MessageBatch, type MessagePart, type Metadata } from "@mqb/sdk";
-import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { CHANGE_METADATA, readBase64 } from "@mqb/sdk/tables";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { PARTITION_OVERHEAD } from "../wire/produce.ts";
@@ -49,6 +49,10 @@ export interface EncodeOptions {
   readonly omitsIdHeader?: boolean | undefined;
   readonly maxRecords: number;
   readonly maxBytes: number;
+  /** No message after one with an invalid key is encoded. */
+  readonly stopsAtFailure?: boolean | undefined;
+  /** Called for a message whose binary key is not Base64. It gets no record. */
+  onInvalidKey(position: number): void;
 }
 
 /** Approximate bytes per record in addition to the payload. */
@@ -70,6 +74,11 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const idAt = ids ? 16 * i : 0;
     const metadata = withOrdering(batch.metadata(i), options);
     const ownKey = keys ? toKey(keys[i]) : keyOf(metadata);
+    if (ownKey === "invalid") {
+      options.onInvalidKey(i);
+      if (options.stopsAtFailure) break;
+      continue;
+    }
     const key = ownKey === undefined ? defaultKey(id, idAt, options) : ownKey;
     const partition = partitionOf(key, metadata, options);
     const payload = batch.payload(i);
@@ -158,12 +167,12 @@ function toKey(value: string | undefined): Buffer | undefined {
 }
 
 /** The default record key: null for no key, undefined for the message id. */
-function keyOf(metadata: Metadata): Buffer | null | undefined {
+function keyOf(metadata: Metadata): Buffer | null | undefined | "invalid" {
   if (metadata.size === 0) return undefined;
   const key = metadata.get(RECORD.key);
   if (key !== undefined) return Buffer.from(key);
   const binary = metadata.get(RECORD.keyBase64);
-  if (binary !== undefined) return Buffer.from(binary, "base64");
+  if (binary !== undefined) return readBase64(binary) ?? "invalid";
   if (metadata.get(RECORD.nullKey) === "true") return null;
   const primaryKey = metadata.get(CHANGE_METADATA.key);
   return primaryKey === undefined ? undefined : Buffer.from(primaryKey);

@@ -1,5 +1,6 @@
 import { batchOf, type Clock, errors, type Message, type MessageBatch, type MqbError } from "@mqb/sdk";
 import { CODE, errorName } from "../classify.ts";
+import { RECORD } from "../wire/names.ts";
 import { type PartitionerName, partitionerOf } from "../wire/partitioner.ts";
 import { type Chunk, type EncodeOptions, encodeBatch, halves, layers } from "./encode.ts";
 import type { Outcomes } from "./outcomes.ts";
@@ -157,7 +158,8 @@ export class RecordBatches implements BatchWriter {
     return chunks.filter(({ body }) => body.length <= capacity);
   }
 
-  private async encode({ batch, outcomes, keys, transaction }: Job, positions?: readonly number[]): Promise<Chunk[]> {
+  private async encode(job: Job, positions?: readonly number[]): Promise<Chunk[]> {
+    const { batch, outcomes, keys, transaction } = job;
     const { producer, partitioner } = this;
     const { leaders } = await producer.topic(this.topic);
     // After `send` was aborted, the source may have reused the batch's buffer.
@@ -165,9 +167,17 @@ export class RecordBatches implements BatchWriter {
     const { maxBatchRecords: maxRecords, maxBatchBytes } = producer.options;
     const maxBytes = Math.min(maxBatchBytes, producer.capacity(this.topic, transaction));
     const options = { ...this.mapping, partitions: leaders.length, partitioner, keys, maxRecords, maxBytes };
-    const chunks = encodeBatch(batch, options, positions);
+    const onInvalidKey = (position: number): void => this.rejectKey(job, position);
+    const chunks = encodeBatch(batch, { ...options, onInvalidKey }, positions);
     for (const chunk of chunks) await producer.compress(chunk);
     return chunks;
+  }
+
+  private rejectKey(job: Job, position: number): void {
+    const reason = `the metadata ${RECORD.keyBase64} is not Base64`;
+    const hint = `put a key that is text into ${RECORD.key}`;
+    job.outcomes.set([position], errors.REJECTED({ target: `the topic "${this.topic}"`, reason }, { hint }));
+    if (this.stopsAtFailure) job.stopsAt = Math.min(job.stopsAt, position);
   }
 
   private errorOf(batch: MessageBatch, chunk: Chunk, written: WriteResult): MqbError | undefined {

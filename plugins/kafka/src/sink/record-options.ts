@@ -11,23 +11,20 @@ import {
   type OpenContext,
   type ValueFormat,
 } from "@mqb/sdk";
-import { parseTimestamp } from "@mqb/sdk/tables";
+import { readDateTime } from "@mqb/sdk/tables";
 import { fieldTemplate, type KafkaConfig } from "../config.ts";
 import { RECORD, TOMBSTONE } from "../wire/names.ts";
 
 const target = "the Kafka output";
-const NANOS_PER_MS = 1_000_000n;
+/** The limit of 15 digits also applies to a time. */
+const END_MS = 1e15;
 const TIMESTAMP: ValueFormat = {
   expects: "milliseconds since the epoch, or a time such as 2026-01-31T12:00:00Z",
   parse(text) {
     // A time in seconds would silently mean 1970, and retention would delete the record.
     if (/^\d{12,15}$/.test(text)) return text;
-    try {
-      const time = parseTimestamp(/^[\d-]+$/.test(text) ? `${text}T00:00` : text, 9) / NANOS_PER_MS;
-      return time < 0n ? undefined : `${time}`;
-    } catch {
-      return undefined;
-    }
+    const ms = readDateTime(text)?.epochMilliseconds;
+    return ms !== undefined && ms >= 0 && ms < END_MS ? `${ms}` : undefined;
   },
 };
 

@@ -2,7 +2,14 @@
 import { isUtf8 } from "node:buffer";
 import { JsonNumber, type JsonObject, type JsonValue, jsonEquals, writeJson } from "@mqb/json";
 import { eachMessage, errors, Message, type Metadata, type Stage, tryParseJson } from "@mqb/sdk";
-import { CHANGE_PREFIX, changeOrder, formatChangeKey, parseRowObject, writeChangeEvent } from "@mqb/sdk/tables";
+import {
+  CHANGE_PREFIX,
+  changeOrder,
+  formatChangeKey,
+  parseRowObject,
+  readBase64,
+  writeChangeEvent,
+} from "@mqb/sdk/tables";
 import { RECORD, SOURCE, TOMBSTONE } from "../wire/names.ts";
 
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/;
@@ -30,8 +37,8 @@ export function keyedChanges(fields: readonly string[]): Stage {
 /** Depends only on the record's key, because a tombstone has nothing else. */
 function keyOf(metadata: Metadata, fields: readonly string[]): JsonObject {
   const text = metadata.get(RECORD.key);
-  const bytes = text === undefined ? Buffer.from(metadata.get(RECORD.keyBase64) ?? "", "base64") : Buffer.from(text);
-  if (bytes.length === 0) throw rejected("the record has no key", "remove key_field to read it as an ordinary message");
+  const bytes = text === undefined ? readBase64(metadata.get(RECORD.keyBase64) ?? "") : Buffer.from(text);
+  if (!bytes?.length) throw rejected("the record has no key", "remove key_field to read it as an ordinary message");
   const object = bytes.includes("{") && isUtf8(bytes) ? parseRowObject(bytes) : undefined;
   if (object) {
     const names = [...object.keys()].join(",");

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { type Metadata, tryParseJson } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import { EXACT_HEADERS, isReserved, isUnlisted, TOMBSTONE } from "./names.ts";
 
 /** A record header, whose value is bytes or null. */
@@ -60,7 +61,7 @@ export function restoreHeaders(metadata: Metadata): readonly Header[] | undefine
     const current = metadata.get(name);
     if (current === undefined || done.has(name) || isUnlisted(name)) continue;
     if (typeof entry !== "string" && originalText.get(name) === current) {
-      const binaryName = entry[2] === undefined ? undefined : Buffer.from(entry[2], "base64");
+      const binaryName = entry[2] === undefined ? undefined : readBase64(entry[2]);
       headers.push([binaryName?.toString() === name ? binaryName : name, bytesOf(entry[1])]);
       continue;
     }
@@ -81,7 +82,7 @@ function toValue(bytes: Buffer | null): Value {
 
 function bytesOf(value: Value): Buffer | null {
   if (value === null) return null;
-  return typeof value === "string" ? Buffer.from(value) : Buffer.from(value.b64, "base64");
+  return typeof value === "string" ? Buffer.from(value) : readBase64(value.b64)!;
 }
 
 function parse(text: string): readonly Entry[] | undefined {
@@ -92,8 +93,12 @@ function parse(text: string): readonly Entry[] | undefined {
 function isEntry(entry: unknown): entry is Entry {
   if (typeof entry === "string") return true;
   if (!Array.isArray(entry) || typeof entry[0] !== "string") return false;
-  if (entry.length !== 2 && (entry.length !== 3 || typeof entry[2] !== "string")) return false;
+  if (entry.length !== 2 && (entry.length !== 3 || !isBase64(entry[2]))) return false;
   const value: unknown = entry[1];
   if (value === null || typeof value === "string") return true;
-  return typeof value === "object" && "b64" in value && typeof value.b64 === "string";
+  return typeof value === "object" && "b64" in value && isBase64(value.b64);
+}
+
+function isBase64(value: unknown): boolean {
+  return typeof value === "string" && readBase64(value) !== undefined;
 }

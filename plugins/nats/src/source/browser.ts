@@ -1,4 +1,5 @@
 import { type ConnectorContext, type Message, type Poller, sessionKey } from "@mqb/sdk";
+import { parseTimestamp, readBase64 } from "@mqb/sdk/tables";
 import type { ConsumerInfo, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
@@ -83,12 +84,10 @@ async function firstSequence(
 }
 
 export function fromStored({ subject, seq, hdrs = "", data = "", time }: Stored, options: ReadOptions): StreamMessage {
-  const msg = storedMsg(subject, Buffer.from(hdrs, "base64"), Buffer.from(data, "base64"));
-  const info = { deliveries: 1, sequence: seq, storedAt: nanosOf(time), pending: 0 };
-  return { ...info, message: toMessage(msg, options, info) };
-}
+  const [headers, payload] = [readBase64(hdrs), readBase64(data)];
+  if (!headers || !payload) throw new Error(`the server returned the message ${seq} in a form that is not Base64`);
 
-function nanosOf(time: string): bigint {
-  const [seconds, fraction = ""] = time.replace(/Z$/, "").split(".");
-  return BigInt(Date.parse(`${seconds}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, "0"));
+  const msg = storedMsg(subject, headers, payload);
+  const info = { deliveries: 1, sequence: seq, storedAt: parseTimestamp(time, 9), pending: 0 };
+  return { ...info, message: toMessage(msg, options, info) };
 }

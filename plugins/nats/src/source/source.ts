@@ -107,7 +107,7 @@ function mayUseCore({ subscriber_mode, stream, start_from, deliver_policy }: Nat
 async function lastSequence(context: Context, stream: StreamInfo): Promise<number> {
   const { until } = context.config;
   if (until == null) return stream.state.last_seq;
-  return (await new StoredMessages(context, stream).startSequence(ALL_SUBJECTS, new Date(until))) - 1;
+  return (await new StoredMessages(context, stream).startSequence(ALL_SUBJECTS, until)) - 1;
 }
 
 /** Consumes a stream that the user may not inspect, unless that could delete messages that the route must leave in it. */

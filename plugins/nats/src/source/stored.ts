@@ -1,4 +1,5 @@
 import { asBuffer, type ClientContext, errors } from "@mqb/sdk";
+import { parseTimestamp } from "@mqb/sdk/tables";
 import type { StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import type { NatsConfig } from "../config.ts";
@@ -6,6 +7,7 @@ import { ALL_SUBJECTS } from "../subjects.ts";
 
 const NO_MESSAGE_FOUND = 10_037;
 const REQUEST_TIMEOUT_MS = 5000;
+const NANOS_PER_MS = 1_000_000n;
 
 /** A message in the response of `STREAM.MSG.GET`. Headers and data are in base64. */
 export interface Stored {
@@ -52,7 +54,7 @@ export class StoredMessages {
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const found = await this.next(ALL_SUBJECTS, middle);
-      if (found && Date.parse(found.time) < time.getTime()) low = found.seq + 1;
+      if (found && Number(parseTimestamp(found.time, 9) / NANOS_PER_MS) < time.getTime()) low = found.seq + 1;
       else high = middle;
     }
     return low;
