@@ -721,6 +721,9 @@ importers:
       '@mqb/net':
         specifier: workspace:*
         version: link:../net
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       hono:
         specifier: 'catalog:'
         version: 5.0.9
@@ -1077,9 +1080,16 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
 
   packages/sdk:
     dependencies:

@@ -2,6 +2,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Logger } from "@mqb/core/plugin";
 import { isLoopback } from "@mqb/net/unstable";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { Context, MiddlewareHandler } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { adminErrors } from "./errors.ts";
@@ -96,7 +97,7 @@ function failedLoginLog(log: Logger): (address: string) => void {
 function presentedToken(authorization = ""): string {
   const [, scheme = "", credentials = ""] = /^(bearer|basic) +(.+)$/i.exec(authorization) ?? [];
   if (scheme.toLowerCase() === "bearer") return credentials;
-  const pair = Buffer.from(credentials, "base64").toString();
+  const pair = readBase64(credentials)?.toString() ?? "";
   return pair.slice(pair.indexOf(":") + 1);
 }
 

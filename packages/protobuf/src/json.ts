@@ -10,6 +10,7 @@ import {
 import { type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
 import { type Any, hasCustomJsonRepresentation } from "@bufbuild/protobuf/wkt";
 import { JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { readDateTime } from "@mqb/sdk/tables";
 import { type Layout, type Part, packedType, scan } from "./scan.ts";
 
 const DEFAULT_URL_PREFIX = /^type\.googleapis\.com\/[^/]*$/;
@@ -154,6 +155,7 @@ interface PlainState {
 function toPlain(value: unknown, type: DescMessage | undefined, state: PlainState, isMap = false): PlainJson {
   if (typeof value === "bigint") return toPlain(JsonNumber.of(value), type, state);
   if (value instanceof JsonNumber) return isDynamic(type) ? toDouble(value) : toScalar(value);
+  if (typeof value === "string" && type?.typeName === "google.protobuf.Timestamp") return toTimestamp(value);
   if (typeof value !== "object" || value === null) return value as PlainJson;
   if (Array.isArray(value)) return value.map((item) => toPlain(item, type, state));
   const members = value instanceof Map ? (value as Members) : new Map<string, unknown>(Object.entries(value));
@@ -163,11 +165,20 @@ function toPlain(value: unknown, type: DescMessage | undefined, state: PlainStat
   const isUniform = isMap || (owner !== undefined && hasCustomJsonRepresentation(owner));
   const plain = Array.from(members, ([key, member]): [string, PlainJson] => {
     state.isReordered ||= isUniform && /^\d/.test(key);
+    if (key === "@type" && url !== undefined) return [key, toPlain(member, undefined, state)];
     if (isUniform) return [key, toPlain(member, owner, state)];
     const field = owner?.fields.find(({ name, jsonName }) => name === key || jsonName === key);
     return [key, toPlain(member, field?.message, state, field?.fieldKind === "map")];
   });
   return Object.fromEntries(plain);
+}
+
+/** Spells an instant in RFC 3339, the only form that the library reads. It would also move February 30 into March. */
+function toTimestamp(text: string): string {
+  const time = readDateTime(text);
+  if (time?.offset === undefined || !time.hasTime)
+    throw new Error("a google.protobuf.Timestamp needs a time with an offset, such as 2026-01-31T12:00:00Z");
+  return time.toUtc().toString();
 }
 
 /** Integers that a double would round become strings, which every numeric field accepts. */

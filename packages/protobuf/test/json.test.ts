@@ -49,8 +49,15 @@ describe("canonical JSON", () => {
     );
   });
 
+  it.each(["2026-02-01 12:00:00+00", "2026-02-01T13:00+01:00", "2026-02-01 12:00:00 UTC"])(
+    "reads the timestamp %s",
+    (at) => expect(roundTrip(JSON.stringify({ at }))).toBe('{"at":"2026-02-01T12:00:00Z"}'),
+  );
+
   it.each([
     ['{"nope":1}', /nope/],
+    ['{"at":"2026-02-30T12:00:00Z"}', /Timestamp/],
+    ['{"at":"2026-02-01 12:00:00"}', /Timestamp needs a time with an offset/],
     ['{"count":2147483648}', /count/],
     ['{"orderId":9223372036854775808}', /order_id/],
     ['{"orderId":1.5}', /order_id/],

@@ -11,6 +11,7 @@ import {
   SOURCE_PREFIX,
   unpackMetadata,
 } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 
 const BINARY_MARKER = "aws_binary_encoded";
 export const GROUP_ID = `${SOURCE_PREFIX}sqs_message_group_id`;
@@ -78,7 +79,7 @@ export function toMessage(received: SqsMessage, warn: (text: string) => void): M
   }
   const body = received.Body ?? "";
   const isEncoded = metadata.get(BINARY_MARKER) === "true";
-  const decoded = isEncoded ? decodeBase64(body) : undefined;
+  const decoded = isEncoded ? readBase64(body) : undefined;
   if (decoded) metadata.delete(BINARY_MARKER);
   else if (isEncoded) warn(`message ${received.MessageId} has ${BINARY_MARKER} but is not Base64; it is not decoded`);
   unpackMetadata(metadata, isReserved);
@@ -125,7 +126,7 @@ export function toContent(message: Message, { binary, preferred, target, encoder
 /** Restores the type that an SQS input recorded, unless a middleware has changed the value to one that does not fit. */
 function toAttribute(value: string, type: string): MessageAttributeValue {
   const DataType = DATA_TYPE.test(type) ? type : "String";
-  const BinaryValue = DataType.startsWith("Binary") ? decodeBase64(value) : undefined;
+  const BinaryValue = DataType.startsWith("Binary") ? readBase64(value) : undefined;
   if (BinaryValue) return { DataType, BinaryValue };
   const fits = DataType.startsWith("String") || (DataType.startsWith("Number") && isNumber(value));
   return { DataType: fits ? DataType : "String", StringValue: value };
@@ -134,9 +135,4 @@ function toAttribute(value: string, type: string): MessageAttributeValue {
 function isNumber(text: string): boolean {
   const magnitude = Math.abs(Number(text));
   return NUMBER.test(text) && (magnitude === 0 || (magnitude >= MIN_NUMBER && magnitude <= MAX_NUMBER));
-}
-
-function decodeBase64(text: string): Buffer | undefined {
-  const bytes = Buffer.from(text, "base64");
-  return bytes.toString("base64") === text ? bytes : undefined;
 }

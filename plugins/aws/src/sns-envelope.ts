@@ -1,5 +1,6 @@
 import type { MessageAttributeValue, Message as SqsMessage } from "@aws-sdk/client-sqs";
 import { tryParseJson } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
 
 const envelope = z.object({
@@ -24,18 +25,20 @@ const exactEnvelope = z.strictObject({
   UnsubscribeURL: optional,
 });
 
+/** A binary attribute that is not Base64 becomes a string, which keeps its text. */
+function toAttribute(DataType: string, value: string): MessageAttributeValue {
+  if (!DataType.startsWith("Binary")) return { DataType, StringValue: value };
+  const BinaryValue = readBase64(value);
+  return BinaryValue ? { DataType, BinaryValue } : { DataType: "String", StringValue: value };
+}
+
 /** Returns the message as SNS sends it with raw message delivery, or `undefined` if its body is not an SNS notification. */
 export function unwrapSns(received: SqsMessage, isExact = false): SqsMessage | undefined {
   if (!received.Body?.includes('"TopicArn"')) return undefined;
   const { data } = (isExact ? exactEnvelope : envelope).safeParse(tryParseJson(received.Body));
   if (!data) return undefined;
   const attributes = Object.entries(data.MessageAttributes ?? {}).map(
-    ([name, { Type: DataType, Value }]): [string, MessageAttributeValue] => [
-      name,
-      DataType.startsWith("Binary")
-        ? { DataType, BinaryValue: Buffer.from(Value, "base64") }
-        : { DataType, StringValue: Value },
-    ],
+    ([name, { Type, Value }]): [string, MessageAttributeValue] => [name, toAttribute(Type, Value)],
   );
   const subject = "Subject" in data && typeof data.Subject === "string" ? data.Subject : undefined;
   if (subject) attributes.unshift(["sns_subject", { DataType: "String", StringValue: subject }]);

@@ -45,6 +45,15 @@ it("keeps the subject of a notification that is unwrapped by default", () => {
   });
 });
 
+it.each([
+  ["/wA=", { DataType: "Binary", BinaryValue: Buffer.of(255, 0) }],
+  ["no Base64", { DataType: "String", StringValue: "no Base64" }],
+])("keeps the content of the binary attribute %s of a notification", (Value, expected) => {
+  const MessageAttributes = { a: { Type: "Binary", Value } };
+  const Body = JSON.stringify({ Type: "Notification", TopicArn: "arn:t", Message: "m", MessageAttributes });
+  expect(unwrapSns({ Body })?.MessageAttributes).toEqual({ a: expected });
+});
+
 describe("the backlog", () => {
   const old = { Attributes: { SentTimestamp: "100" } };
   const fresh = { Attributes: { SentTimestamp: "101" } };

@@ -18,6 +18,7 @@ import {
   parseDate,
   parseTime,
   parseTimestamp,
+  readBase64,
   readBoolean,
   readBytes,
   readDecimal,
@@ -37,7 +38,6 @@ export interface Codec {
 
 /** Bounds the size of a decoded value. PostgreSQL's numeric has up to 131,072 digits before the point. */
 const MAX_DIGITS = 150_000;
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const STRING: ColumnType = { kind: "string" };
 
 /** The numbers that the PostgreSQL connector writes for `infinity` and `-infinity`, by the digits of their unit. */
@@ -312,9 +312,9 @@ function integerOf(value: JsonValue | undefined): bigint {
 }
 
 function bytesOf(value: JsonValue | undefined): Buffer {
-  const text = stringOf(value);
-  if (text.length % 4 !== 0 || !BASE64.test(text)) throw new Error("it is not Base64");
-  return Buffer.from(text, "base64");
+  const bytes = readBase64(stringOf(value));
+  if (!bytes) throw new Error("it is not Base64");
+  return bytes;
 }
 
 function stringOf(value: JsonValue | undefined): string {

@@ -1,5 +1,6 @@
 import { compileFields, dottedPath, FieldKind, isJsonObject, type JsonObject, parseJson } from "@mqb/json";
 import { asBuffer, type Metadata } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import { avroSchemaOf } from "@mqb/sdk/unstable";
 import { BoundedMap } from "./cache.ts";
 import { RECORD } from "./metadata.ts";
@@ -43,8 +44,8 @@ export class RecordReader {
   key(metadata: Metadata): Content | undefined {
     if (metadata.get(RECORD.nullKey) === "true") return NULL;
     const text = metadata.get(RECORD.key);
-    const bytes = text === undefined ? Buffer.from(metadata.get(RECORD.keyBase64) ?? "", "base64") : Buffer.from(text);
-    return bytes[0] === OPEN_BRACE ? this.read(bytes) : undefined;
+    const bytes = text === undefined ? readBase64(metadata.get(RECORD.keyBase64) ?? "") : Buffer.from(text);
+    return bytes?.[0] === OPEN_BRACE ? this.read(bytes) : undefined;
   }
 }
 

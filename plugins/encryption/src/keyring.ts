@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Diagnostic, Diagnostics } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import { aes256Gcm, type Cipher, xchacha } from "./cipher.ts";
 import { invalidConfig } from "./errors.ts";
 
@@ -89,7 +90,6 @@ function checkId(field: string, id: string): string {
 const KEY_BYTES = 32;
 
 const KEY_REFERENCE = /^\$\{(env|file):([^}]+)\}$/;
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /**
  * Resolves base64, `${env:NAME}` or `${file:path}` to a 32-byte key. A file may also contain the raw bytes. Without
@@ -119,12 +119,11 @@ function readKey(field: string, text: string, baseDir: string | undefined): Buff
 }
 
 function decodeKey(field: string, text: string): Buffer {
-  const trimmed = text.trim();
-  if (trimmed === "" || !BASE64.test(trimmed))
+  const bytes = readBase64(text.trim());
+  if (!bytes?.length)
     throw invalidConfig(`${field} is not base64 of 32 bytes`, {
       hint: "generate a key with openssl rand -base64 32; load it with ${env:NAME} or ${file:path}",
     });
-  const bytes = Buffer.from(trimmed, "base64");
   if (bytes.length !== KEY_BYTES)
     throw invalidConfig(`${field} holds ${bytes.length} bytes in base64; a key has 32 bytes`, {
       hint: "generate a key with openssl rand -base64 32",

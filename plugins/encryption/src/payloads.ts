@@ -1,5 +1,5 @@
 import { asBuffer, batchOf, Message, type MessageBatch, type Metadata } from "@mqb/sdk";
-import { mapOldRow, parseRowObject } from "@mqb/sdk/tables";
+import { mapOldRow, parseRowObject, readBase64 } from "@mqb/sdk/tables";
 import { ChangeStep, fieldsFrom, slabBatch, type SlabFields } from "@mqb/sdk/unstable";
 import { type Cipher, TAG_BYTES } from "./cipher.ts";
 import { BoundMetadata, encodeHeader, type Header, Nonces, nonceBytes, parseHeader } from "./envelope.ts";
@@ -66,7 +66,9 @@ export class Opener {
     const slab = { bytes: bytes.subarray(0, at), starts: starts.subarray(0, count), ends: ends.subarray(0, count) };
     const mismatch = failures.find((failure) => !failure.isInvalidMessage());
     const openRow = (row: string, metadata: Metadata): string | undefined => {
-      const opened = this.open(batchOf([new Message(Buffer.from(row, "base64"), metadata)])).batch;
+      const sealed = readBase64(row);
+      if (!sealed) return undefined;
+      const opened = this.open(batchOf([new Message(sealed, metadata)])).batch;
       return opened.length === 0 ? undefined : asBuffer(opened.payload(0)).toString();
     };
     const fields = withRowCopies(fieldsFrom(batch, kept), this.bound, openRow, (key, metadata) => {

@@ -35,6 +35,8 @@ describe("a key", () => {
   it.each([
     ["32 bytes in base64", KEY],
     ["with spaces around it", ` ${KEY}\n`],
+    ["without padding", KEY.slice(0, -1)],
+    ["in the alphabet for URLs", KEY.replace("A", "-")],
   ])("is accepted: %s", (_, key) => {
     expect(problems({ key })).toEqual([]);
   });
@@ -56,13 +58,8 @@ describe("a key", () => {
       "encryption.key: invalid configuration for encryption: key is not base64 of 32 bytes",
     ],
     [
-      "base64 without its end",
-      KEY.slice(0, -1),
-      "encryption.key: invalid configuration for encryption: key is not base64",
-    ],
-    [
-      "base64 for URLs",
-      KEY.replace("A", "-"),
+      "base64 with a stray character",
+      KEY.replace("A", "A!"),
       "encryption.key: invalid configuration for encryption: key is not base64",
     ],
     ["empty", "", "encryption.key: invalid configuration for encryption: key is not base64"],

@@ -49,7 +49,7 @@ const LONG: Mapping = { type: "long" };
 /** With `ignore_malformed`, a document keeps `NaN` or `infinity` without indexing it. */
 const DOUBLE: Mapping = { type: "double", ignore_malformed: true };
 const DATE: Mapping = { type: "date", ignore_malformed: true };
-/** A string that the server may take for a date, but that is not the form of a BSON date. */
+/** Tests for a string that the server may take for a date, but that is not the form of a BSON date. */
 const DATE_LIKE = /^\d{4}[-/](?!\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?Z$)/;
 /** The dynamic mapping of a string, without the risk that the first value looks like a date. */
 const TEXT: Mapping = { type: "text", fields: { keyword: { type: "keyword", ignore_above: 256 } } };

@@ -14,6 +14,7 @@ import {
   storedCheckpoint,
 } from "@mqb/sdk";
 import { addressOf, isCopyPosition, isRoutePosition } from "@mqb/sdk/commands";
+import { readBase64 } from "@mqb/sdk/tables";
 import { checkpointErrors, joinPosition, splitPosition } from "@mqb/sdk/unstable";
 import type { Api } from "./api.ts";
 import type { Read } from "./config.ts";
@@ -187,7 +188,8 @@ class PageReader implements CursorReader {
     const value = at(item, payload);
     if (value === undefined) throw this.invalid(`an item has no payload at "${payload}"`);
     if (encoding !== "base64") return Buffer.from(textOf(value));
-    if (typeof value === "string" && /^[\w+/-]*={0,2}$/.test(value)) return Buffer.from(value, "base64");
+    const bytes = typeof value === "string" ? readBase64(value) : undefined;
+    if (bytes) return bytes;
     throw this.invalid(`the payload of an item at "${payload}" is not base64`);
   }
 

@@ -5,6 +5,7 @@ import {
   compileConverter,
   formatIsoInstant,
   InvalidValue,
+  readBase64,
   readBoolean,
   readBytes,
   readDecimal,
@@ -140,7 +141,7 @@ function binaryOf(inner: JsonValue): string | undefined {
   if (!isJsonObject(inner)) return undefined;
   const base64 = inner.get("base64");
   if (typeof base64 !== "string") return undefined;
-  const bytes = inner.get("subType") === "04" ? Buffer.from(base64, "base64") : undefined;
+  const bytes = inner.get("subType") === "04" ? readBase64(base64) : undefined;
   return bytes?.length === UUID_BYTES ? formatUuid(bytes.toString("hex")) : base64;
 }
 

@@ -2,6 +2,7 @@ import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { tryParse } from "@mqb/json";
 import { headerName, valueAt } from "@mqb/net/http-client";
+import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
 
 const secret = z.string().min(1, { error: "expected a secret" }).meta({ secret: true });
@@ -157,8 +158,8 @@ function hmac({ algorithm }: Options, key: Buffer, prefix: string, body: Uint8Ar
 
 /** Returns the digest that `text` encodes, or nothing. */
 function decode(text: string, encoding: "hex" | "base64", { algorithm }: Options): Buffer[] {
-  const bytes = Buffer.from(text, encoding);
-  return bytes.length === DIGEST_BYTES[algorithm] && (encoding !== "hex" || text.length === 2 * bytes.length)
+  const bytes = encoding === "hex" ? Buffer.from(text, "hex") : readBase64(text);
+  return bytes?.length === DIGEST_BYTES[algorithm] && (encoding !== "hex" || text.length === 2 * bytes.length)
     ? [bytes]
     : [];
 }
@@ -232,9 +233,9 @@ export function headerCheck(required: Readonly<Record<string, string>>): (header
   return (headers) => expected.every(([name, value]) => timingSafeEqual(digest(String(headers[name] ?? "")), value));
 }
 
-/** Standard Webhooks secrets are base64 after `whsec_`. Other secrets are used as UTF-8. */
+/** Standard Webhooks secrets are base64 after `whsec_`. Other secrets are used as UTF-8. An invalid one is empty, which `hasKeys` rejects. */
 function standardKey(secret: string): Buffer {
-  return secret.startsWith("whsec_") ? Buffer.from(secret.slice(6), "base64") : utf8(secret);
+  return secret.startsWith("whsec_") ? (readBase64(secret.slice(6).trim()) ?? Buffer.alloc(0)) : utf8(secret);
 }
 
 const standard: Scheme = {

@@ -87,6 +87,7 @@ describe("a configuration", () => {
     { url: "h:1", webhook_signature: { scheme: "github" } },
     { url: "h:1", unknown: 1 },
     { url: "h:1", webhook_signature: { scheme: "standard", secret: "whsec_" } },
+    { url: "h:1", webhook_signature: { scheme: "standard", secret: "whsec_a2V5!a2V5" } },
     { url: "h:1", webhook_signature: { scheme: "standard", secret: ["whsec_a2V5", "whsec_?"] } },
     {},
   ])("is rejected by the schema: %j", (http) => {

@@ -1,4 +1,5 @@
-import { hashId, Message, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { errors, hashId, Message, type Metadata, SOURCE_PREFIX } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { Descriptor } from "./mqi.ts";
 import type { MqMessage } from "./session.ts";
 
@@ -59,14 +60,24 @@ export function toMessage({ descriptor, data, conversionError }: MqMessage, queu
   return new Message(data.subarray(length), metadata, isSet(descriptor.MsgId) ? hashId(descriptor.MsgId) : undefined);
 }
 
-/** Restores the descriptor and the properties of a message from an IBM MQ input. */
+/**
+ * Restores the descriptor and the properties of a message from an IBM MQ input.
+ * @throws `REJECTED` if the properties are not Base64.
+ */
 export function toMqMessage(payload: Uint8Array, metadata: Metadata): MqMessage {
   const descriptor: Record<string, unknown> = {};
   for (const [field, name, parse] of FIELDS) {
     const text = metadata.get(PREFIX + name);
     if (parse && text !== undefined) descriptor[field] = parse(text);
   }
-  return { descriptor, data: Buffer.concat([Buffer.from(metadata.get(HEADERS) ?? "", "base64"), payload]) };
+
+  const headers = readBase64(metadata.get(HEADERS) ?? "");
+  if (!headers)
+    throw errors.REJECTED(
+      { target: "the IBM MQ output", reason: `the metadata ${HEADERS} is not Base64` },
+      { hint: "remove that key, or leave it as the IBM MQ input set it" },
+    );
+  return { descriptor, data: Buffer.concat([headers, payload]) };
 }
 
 /** The length of the chain of MQRFH2 headers before the payload. Each names the encoding and format of what follows. */

@@ -2,6 +2,7 @@ import { ACK, hashId, Message, NACK, reject } from "@mqb/sdk";
 import { messages, texts } from "@mqb/testkit";
 import { expect, it } from "vitest";
 import { createPlugin } from "../src/connector.ts";
+import { toMqMessage } from "../src/convert.ts";
 import { MQC, QueueManager } from "./double.ts";
 import { openSink, openSource } from "./endpoints.ts";
 
@@ -9,6 +10,11 @@ function setup() {
   const manager = new QueueManager();
   return { manager, plugin: createPlugin(manager.startHelper), ...manager.define() };
 }
+
+it("rejects properties that are not Base64", () => {
+  const metadata = new Map([["mqb.src.ibmmq_rfh2", "RFH?"]]);
+  expect(() => toMqMessage(Buffer.from("x"), metadata)).toThrow("mqb.src.ibmmq_rfh2 is not Base64");
+});
 
 it("retries only the nacked message, and backs out its batch at the close", async () => {
   const { plugin, name, queue } = setup();

@@ -17,6 +17,7 @@ import {
   tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";
@@ -263,15 +264,15 @@ function restoreRepeated(user: UserProperties, metadata: Metadata): void {
 function correlationDataOf(metadata: Metadata): Buffer | undefined {
   const text = metadata.get(CORRELATION_ID);
   if (text === undefined) return undefined;
-  const original = Buffer.from(metadata.get(CORRELATION_DATA) ?? "", "base64");
-  return original.toString() === text ? original : Buffer.from(text);
+  const original = readBase64(metadata.get(CORRELATION_DATA) ?? "");
+  return original?.toString() === text ? original : Buffer.from(text);
 }
 
 /** MQTT 3.1.1 has no properties, so mq-bridge wraps a message that has metadata in this JSON object. */
 const common = { message_id: z.guid(), metadata: z.record(z.string(), z.string()).optional() };
 const envelope = z.union([
   z.strictObject({ ...common, payload: z.union([z.string(), z.array(z.int().min(0).max(255))]) }),
-  z.strictObject({ ...common, payload_base64: z.base64() }),
+  z.strictObject({ ...common, payload_base64: z.string() }),
 ]);
 
 /** Only an exact envelope is unwrapped: an application's JSON that resembles one must not lose its other fields. */
@@ -284,10 +285,11 @@ function parseEnvelope(payload: Buffer): z.output<typeof envelope> | undefined {
 
 function fromPayload(payload: Buffer, { format }: Config): Decoded {
   const json = format === "raw" ? undefined : parseEnvelope(payload);
-  if (!json) return { payload, metadata: new Map() };
+  const inner = json && ("payload" in json ? Buffer.from(json.payload) : readBase64(json.payload_base64));
+  if (!json || !inner) return { payload, metadata: new Map() };
   const pairs = Object.entries(json.metadata ?? {}).filter(([name]) => !isReserved(name));
   return {
-    payload: "payload" in json ? Buffer.from(json.payload) : Buffer.from(json.payload_base64, "base64"),
+    payload: inner,
     metadata: new Map(pairs.map(([name, value]) => [name, String(value)])),
     id: json.message_id,
   };

@@ -10,6 +10,7 @@ import {
   type OpenContext,
   Template,
 } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import { withAvroSchema } from "@mqb/sdk/unstable";
 import type { Config } from "./config.ts";
 import { conversionErrors } from "./errors.ts";
@@ -87,7 +88,7 @@ export function withDecodedKeys(decodeValues: Convert, decodeKeys: Convert): Con
 function framedKeyOf(message: Message): Message {
   const { metadata } = message;
   const binary = metadata.get(BINARY_KEY);
-  const key = binary === undefined ? metadata.get(TEXT_KEY) : Buffer.from(binary, "base64");
+  const key = binary === undefined ? metadata.get(TEXT_KEY) : readBase64(binary);
   if (key === undefined || (key[0] !== 0 && !metadata.get(idHeader("key")))) return new Message("");
   return message.with({ payload: key, metadata: { [TOMBSTONE]: undefined } });
 }

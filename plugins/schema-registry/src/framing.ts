@@ -1,5 +1,6 @@
 /** Where a record has its schema id: in a Kafka header, or else before the data. */
 import { asBuffer, type Message, type Metadata, tryParseJson } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
 import type { SchemaId } from "./client.ts";
 import { conversionErrors } from "./errors.ts";
@@ -58,7 +59,7 @@ function headerBytes(metadata: Metadata, name: string): Buffer | undefined {
   if (!text.includes("\ufffd")) return Buffer.from(text);
   const last = exactHeaders(metadata).findLast((entry) => Array.isArray(entry) && entry[0] === name);
   // Without its exact form the header is damaged, and must not be read as another id.
-  return Buffer.from(binaryHeader.safeParse(last).data?.[1].b64 ?? "", "base64");
+  return readBase64(binaryHeader.safeParse(last).data?.[1].b64 ?? "") ?? Buffer.alloc(0);
 }
 
 function exactHeaders(metadata: Metadata): readonly unknown[] {

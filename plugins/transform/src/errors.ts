@@ -17,6 +17,11 @@ export const errors = defineErrors("MQB_TRANSFORM", {
     message: (p) => `edit cannot hide "${p.field}": the record's key repeats its value in a binary form`,
     hint: "set record_key: hash in the step, or key on the target",
   }),
+  INVALID_KEY: errorRow<{ key: string }>({
+    kind: "permanent",
+    message: (p) => `edit cannot search the record's key for hidden values: the metadata ${p.key} is not Base64`,
+    hint: "set record_key: hash in the step",
+  }),
   UNKNOWN_KEY: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () =>

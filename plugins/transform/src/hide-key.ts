@@ -1,6 +1,7 @@
 /** Hides the key of a Kafka record if it is, or contains, a hashed or masked field. */
 import { tryParse } from "@mqb/json";
 import { type MiddlewareContext, sessionKey } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { EditSettings } from "./edit-options.ts";
 import { errors } from "./errors.ts";
 import { type HiddenValues, MIN_PART_LENGTH, scalarsOf } from "./hidden-values.ts";
@@ -56,7 +57,14 @@ export class KeyHider {
   /** Replaces the hidden values in a key, and nothing else. */
   replace(name: string, key: string, values: HiddenValues): string {
     const isBinary = name === BINARY_KEY || (CONTROL.test(key) && !values.get(key));
-    const { text, found } = values.replaceIn(name === KEY ? key : Buffer.from(key, "base64").toString(), isBinary);
+    const decoded = name === KEY ? key : readBase64(key)?.toString();
+    if (decoded === undefined) {
+      if (this.isWritten) throw errors.INVALID_KEY({ key: name });
+      // The target ignores the key, but a dead letter would show it.
+      return "";
+    }
+
+    const { text, found } = values.replaceIn(decoded, isBinary);
     if (!found[0]) return key;
     if (!this.isWritten) return encode(name, text);
 

@@ -75,6 +75,7 @@ describe("metadata that repeats a hidden field", () => {
       { "mqb.kafka.key_base64": Buffer.from(`\0\0\x01\x1e${EMAIL}`).toString("base64") },
       "MQB_TRANSFORM_BINARY_KEY",
     ],
+    [HASH, { "mqb.kafka.key_base64": EMAIL }, "MQB_TRANSFORM_INVALID_KEY"],
   ])("%j rejects a record with %j, unless the target ignores the key", async (config, metadata, code) => {
     const { sent, outcomes } = await send("edit", config, [record(metadata)]);
     expect([sent, outcomes]).toMatchObject([[], [{ type: "failed", error: { kind: "permanent", code } }]]);

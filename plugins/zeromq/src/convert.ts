@@ -9,6 +9,7 @@ import {
   SOURCE_PREFIX,
   tryParseJson,
 } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 
@@ -78,12 +79,13 @@ export function fromFrames(
 }
 
 const stringMap = z.custom<Record<string, string>>(isStringMap);
+const base64 = z.string().transform(readBase64).pipe(z.instanceof(Buffer));
 const common = { message_id: z.string(), metadata: stringMap.optional() };
 /** Strict, so that an application's JSON that resembles a message does not lose its other fields. */
 const envelopes = z.array(
   z.union([
     z.strictObject({ ...common, payload: z.union([z.string(), z.array(z.int().min(0).max(255))]) }),
-    z.strictObject({ ...common, payload_base64: z.base64() }),
+    z.strictObject({ ...common, payload_base64: base64 }),
   ]),
 );
 const uuid = z.guid();
@@ -98,8 +100,7 @@ export function fromJson(frame: Buffer, isReply = false): Message[] | undefined 
   if (!isReply && parsed?.some(({ message_id }) => !uuid.safeParse(message_id).success)) return undefined;
 
   return parsed?.map((envelope) => {
-    const payload =
-      "payload" in envelope ? Buffer.from(envelope.payload) : Buffer.from(envelope.payload_base64, "base64");
+    const payload = "payload" in envelope ? Buffer.from(envelope.payload) : envelope.payload_base64;
     return new Message(payload, toMetadata(envelope.metadata ?? {}), idFromText(envelope.message_id));
   });
 }

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { readBase64 } from "@mqb/sdk/tables";
 import { PAYLOAD_BYTES } from "../format.ts";
 import { hasLoneSurrogate, parseString, rewriteJson } from "../json/compact.ts";
 import { isJson, skipSpace, skipString, skipValue } from "../json/scan.ts";
@@ -98,7 +99,7 @@ export function readMetadata(json: Buffer): Map<string, string> | undefined {
 function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<string, string>): Buffer | undefined {
   const { payload, payload_base64: base64 } = members;
   if ((payload === undefined) === (base64 === undefined)) return undefined;
-  if (base64 !== undefined) return base64[0] === 34 ? decodeBase64(JSON.parse(base64.toString()) as string) : undefined;
+  if (base64 !== undefined) return base64[0] === 34 ? readBase64(JSON.parse(base64.toString()) as string) : undefined;
   const json = payload!;
   const marked = metadata.get(PAYLOAD_BYTES) === "1";
   if (json[0] === 91 && (marked || format !== "json")) {
@@ -115,11 +116,6 @@ function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<str
   }
   const text = rewriteJson(json);
   return text === undefined ? undefined : Buffer.from(text);
-}
-
-function decodeBase64(text: string): Buffer | undefined {
-  const bytes = Buffer.from(text, "base64");
-  return bytes.toString("base64") === text ? bytes : undefined;
 }
 
 /** Decodes a JSON array of integers from 0 to 255. Returns undefined for any other array. */

@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
 import { asBuffer } from "@mqb/core/plugin";
 import { StoredFormat } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 
 /** Covers the file and its entries. */
 export const FORMAT: StoredFormat = new StoredFormat(1);
@@ -65,5 +66,5 @@ function textEntry(value: Uint8Array, revision: number | undefined): FileEntry {
 }
 
 function fromBase64(text: unknown): Buffer | undefined {
-  return typeof text === "string" ? Buffer.from(text, "base64") : undefined;
+  return typeof text === "string" ? readBase64(text) : undefined;
 }

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { Decimal, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+import { readBase64, readDateTime } from "@mqb/sdk/tables";
 
 export type JsonKind = "null" | "boolean" | "number" | "string" | "array" | "object";
 
@@ -91,11 +92,15 @@ function bytes(size: number | undefined): Converter<Buffer> {
     read: (value) => value.toString("base64"),
     write(json, isDefault) {
       if (typeof json !== "string") return undefined;
-      const encoding = isDefault ? "latin1" : "base64";
-      const value = Buffer.from(json, encoding);
-      return value.toString(encoding) === json && value.length === (size ?? value.length) ? value : undefined;
+      const value = isDefault ? latin1Bytes(json) : readBase64(json);
+      return size === undefined || value?.length === size ? value : undefined;
     },
   };
+}
+
+function latin1Bytes(text: string): Buffer | undefined {
+  const value = Buffer.from(text, "latin1");
+  return value.toString("latin1") === text ? value : undefined;
 }
 
 /** Numbers may be strings, as in CSV files and in the JSON form of Protobuf. */
@@ -205,22 +210,13 @@ function temporal(type: "int" | "long", logical: JsonValue | undefined): Convert
     },
     write(json) {
       if (typeof json !== "string") return plain.write(json, false);
-      const datePrefix = kind === "time" ? "1970-01-01T" : "";
-      const timeSuffix = kind === "date" ? "T00:00:00" : "";
-      const full = `${datePrefix}${json}${timeSuffix}`;
-      const nanos = parseTimestamp(full, kind === "timestamp");
-      return nanos === undefined || nanos % nanosPerUnit !== 0n ? undefined : fit(type, nanos / nanosPerUnit);
+      const time = readDateTime(kind === "time" ? `1970-01-01T${json}` : json);
+      // A value has exactly the parts of its type, so that a union takes the right branch.
+      if (!time || time.hasTime === (kind === "date") || (time.offset !== undefined) !== (kind === "timestamp"))
+        return undefined;
+      if (kind === "date") return fit(type, BigInt(time.days));
+      if (kind === "time" && time.days !== 0) return undefined;
+      return time.fitsDigits(digits) ? fit(type, time.epochUnits(digits)) : undefined;
     },
   };
-}
-
-function parseTimestamp(text: string, zoned: boolean): bigint | undefined {
-  const match = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d(?::\d\d)?)?$/.exec(text);
-  const [, date, time, fraction = "", zone] = match ?? [];
-  if (!match || zoned !== (zone !== undefined)) return undefined;
-  const local = `${date}T${time}`;
-  // `Date` would move February 30 into March.
-  if ((new Date(`${local}Z`).toJSON() as string | null)?.slice(0, 19) !== local) return undefined;
-  const millis = Date.parse(local + (zone?.length === 3 ? `${zone}:00` : (zone ?? "Z")));
-  return Number.isNaN(millis) ? undefined : BigInt(millis) * 1_000_000n + BigInt(fraction.padEnd(9, "0"));
 }

@@ -1,6 +1,7 @@
 import { isJsonObject, parseJson } from "@mqb/json";
 import { type DescMessage, decodeFileDescriptor, JsonCodec, linkFiles, loadFiles, parseProto } from "@mqb/protobuf";
 import { describeError } from "@mqb/sdk";
+import { readBase64 } from "@mqb/sdk/tables";
 import type { RegisteredSchema } from "../client.ts";
 import type { Config } from "../config.ts";
 import type { Codec, Decoded, EncodeHints } from "./codec.ts";
@@ -8,7 +9,6 @@ import { builtInFile } from "./protobuf-built-in.ts";
 import { type Counting, indexPaths, readIndexes, writeIndexes } from "./protobuf-indexes.ts";
 
 const MAIN_FILE = "<registered schema>";
-const BASE64 = /^[A-Za-z0-9+/]+=*$/;
 const COUNTING_HINT = "set map_entries to count (as Python does) or to skip (as Java does)";
 
 const JSON_OPTIONS = {
@@ -35,7 +35,7 @@ export async function protobufCodec(schema: RegisteredSchema, options: Options):
     return text === undefined ? undefined : parse(name, text);
   });
   const registry = linkFiles(files);
-  const listsEntries = BASE64.test(schema.text) || /\boption\s+map_entry\s*=/.test(schema.text);
+  const listsEntries = descriptorOf(schema.text) !== undefined || /\boption\s+map_entry\s*=/.test(schema.text);
   const counting: Counting = listsEntries ? "count" : (options.map_entries ?? "unknown");
   const types = new Map<DescMessage, MessageType>();
   const { written, typesAt } = indexPaths(registry.getFile(MAIN_FILE)!, counting);
@@ -116,7 +116,11 @@ function keysOf(json: Uint8Array): string[] {
 }
 
 /** Some clients register a Base64-encoded descriptor instead of the source, and some registries return it unchanged. */
+function descriptorOf(text: string): Buffer | undefined {
+  return text === "" ? undefined : readBase64(text);
+}
+
 function parse(name: string, text: string) {
-  if (!BASE64.test(text)) return parseProto(name, text);
-  return Object.assign(decodeFileDescriptor(Buffer.from(text, "base64")), { name });
+  const descriptor = descriptorOf(text);
+  return descriptor ? Object.assign(decodeFileDescriptor(descriptor), { name }) : parseProto(name, text);
 }
