@@ -25,7 +25,7 @@ export function withEventTime(type: FieldType | undefined, [name, ...rest]: read
 /** Whether the text is a timestamp that the column takes as it is written. */
 export function isPlainTime(text: string): boolean {
   const time = readDateTime(text);
-  return time !== undefined && time.hasTime && time.fitsDigits(TIMESTAMP.precision) && hasFolder(time);
+  return time?.hasTime === true && time.fitsDigits(TIMESTAMP.precision) && hasFolder(time);
 }
 
 interface DecodedRow {

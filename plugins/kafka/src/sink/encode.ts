@@ -83,10 +83,10 @@ export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positio
     const partition = partitionOf(key, metadata, options);
     const payload = batch.payload(i);
     const timestamp = timestampOf(metadata, options);
-    const isTombstone = (payload.length === 0 || options.hasEncodedTombstones) && metadata.get(TOMBSTONE) === "true";
+    const value = isTombstone(payload, metadata, options) ? null : payload;
     // A record that had the id header has it in its metadata.
     const header = options.omitsIdHeader ? null : id;
-    const record = { id: header, idAt, key, value: isTombstone ? null : payload, metadata, timestamp };
+    const record = { id: header, idAt, key, value, metadata, timestamp };
     let draft = open.get(partition);
     if (!draft || !hasRoom(draft, record, options) || !append(draft, record, options.maxBytes)) {
       draft = createDraft(partition, timestamp);
@@ -142,6 +142,10 @@ function append({ writer, timestamps }: Draft, record: DraftRecord, maxBytes: nu
   }
   if (timestamps) timestamps.max = Math.max(timestamps.max, timestamp!);
   return true;
+}
+
+function isTombstone(payload: Uint8Array, metadata: Metadata, { hasEncodedTombstones }: EncodeOptions): boolean {
+  return (payload.length === 0 || hasEncodedTombstones === true) && metadata.get(TOMBSTONE) === "true";
 }
 
 function defaultKey(id: Uint8Array, idAt: number, { omitsIdKey }: EncodeOptions): Uint8Array | null {
