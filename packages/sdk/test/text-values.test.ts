@@ -90,7 +90,9 @@ it.each([
   ["", ""],
   ["+/8=", "fbff"],
   ["-_8", "fbff"],
-  ...["A", "+/8==", "+/9=", "AA A=", "AA==AA==", "é"].map((text): [string, undefined] => [text, undefined]),
+  ["+/9=", "fbff"],
+  ["AAAA\n+/8=\n", "000000fbff"],
+  ...["A", "+/8==", "AA=", "AA A=", "AA==AA==", "é"].map((text): [string, undefined] => [text, undefined]),
 ])("readBase64(%j) is %s", (text, hex) => {
   expect(readBase64(text)?.toString("hex")).toBe(hex);
 });
