@@ -15,6 +15,7 @@ export function freshName(prefix = "t"): string {
 export async function sql(statements: string, url = SERVER): Promise<(string | null)[][]> {
   const connection = await createConnection({
     uri: url.replace(/\?.*$/, ""),
+    allowPublicKeyRetrieval: true,
     multipleStatements: true,
     rowsAsArray: true,
     charset: "utf8mb4",

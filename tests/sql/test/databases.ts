@@ -92,6 +92,7 @@ async function createPostgres(name: string, server: Server) {
 async function createMysql(name: string, server: Server) {
   const client = await createConnection({
     uri: serverUrl(server),
+    allowPublicKeyRetrieval: true,
     rowsAsArray: true,
     typeCast: (field) => field.string("utf8"),
   });

@@ -330,7 +330,9 @@ function optionsOf(address: Address, settings: ConnectSettings, ssl: Transport):
     ...(database === undefined ? {} : { database }),
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password }),
-    ...(ssl === undefined ? {} : { ssl }),
+    // Without TLS, MySQL 8 accepts a first login only with a password that is encrypted for its RSA key. Plaintext is tried only
+    // in modes that do not verify the server, so trusting that key gives an impostor nothing that unverified TLS would not.
+    ...(ssl === undefined ? { allowPublicKeyRetrieval: true } : { ssl }),
     // Otherwise mysql2 3.24 verifies the certificate of an IP address against the name localhost.
     ...(ssl?.verifyIdentity && isIP(host) > 0 ? { stream: () => connectTo(host, port) } : {}),
     charset: "utf8mb4_unicode_ci",

@@ -19,7 +19,12 @@ const LAST_STRING_TYPE = 254;
 
 async function connect(server: MysqlServer): Promise<Connection> {
   const options = { rowsAsArray: true, charset: "utf8mb4" };
-  const client = await createConnection({ uri: serverUrl(server), ...options, typeCast: (field) => field.buffer() });
+  const client = await createConnection({
+    uri: serverUrl(server),
+    allowPublicKeyRetrieval: true,
+    ...options,
+    typeCast: (field) => field.buffer(),
+  });
   await client.query("SET time_zone = '+00:00', lock_wait_timeout = 60");
   return client;
 }

@@ -93,6 +93,7 @@ function mysqlSystem(server: "mariadb" | "mysql8"): System {
     async open(name, dir) {
       const client = await createConnection({
         uri: serverUrl(server),
+        allowPublicKeyRetrieval: true,
         multipleStatements: true,
         rowsAsArray: true,
         typeCast: (field) => field.string("utf8"),
