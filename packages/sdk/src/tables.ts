@@ -41,6 +41,14 @@ export {
 export { keyId, Placement, parseRowObject, sourceKey, withoutRowKey } from "./tables/changes/document-key.ts";
 export { checkUniqueId, type RowId } from "./tables/changes/unique-id.ts";
 
+// A copy into a table that already has rows.
+export {
+  declareResumedCopy,
+  earlierRowsWarning,
+  findsEarlierRows,
+  isOneTimeCopy,
+} from "./tables/sink/repeated-copy.ts";
+
 // Reading a table once, or by a cursor column.
 export { scanErrors } from "./errors.ts";
 export { declareEmptiness, RESTART_IF_EMPTY } from "./source/restart.ts";
@@ -49,14 +57,6 @@ export { declareUpserts, outputUpserts, withNullRows } from "./tables/source/nul
 export { OverlappingCursor } from "./tables/source/overlap.ts";
 export { openScan, type ScanPage, type ScanReader } from "./tables/source/scan.ts";
 export { type OpenPass, type PassRows, type PassStart, TiedCursor } from "./tables/source/ties.ts";
-
-// A copy into a table that already has rows.
-export {
-  declareResumedCopy,
-  earlierRowsWarning,
-  findsEarlierRows,
-  isOneTimeCopy,
-} from "./tables/sink/repeated-copy.ts";
 
 // Text as a time, a duration or bytes. These readers return `undefined` for text that they cannot read.
 export { readBase64 } from "./tables/values/base64.ts";
