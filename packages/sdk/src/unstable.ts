@@ -93,6 +93,9 @@ export type {
 export { expressionsOf } from "@mqb/core/unstable";
 export { lenientField } from "./options/expression-options.ts";
 
+// A string in place of an object of options.
+export { withShorthand } from "./options/shorthand.ts";
+
 // The fields of a payload, and the checks for missing or misspelled ones.
 export type { FieldReference } from "@mqb/core/plugin";
 export { compileBatchFields, dottedPath } from "@mqb/json";

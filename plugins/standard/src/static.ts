@@ -25,9 +25,8 @@ import {
   systemClock,
   Template,
 } from "@mqb/sdk";
-import { type Slab, slabBatch } from "@mqb/sdk/unstable";
+import { type Slab, slabBatch, withShorthand } from "@mqb/sdk/unstable";
 import * as z from "zod";
-import { withShorthand } from "./shorthand.ts";
 
 const staticObject = z.strictObject({
   body: z.string().meta({

@@ -16,10 +16,9 @@ import {
 } from "@mqb/sdk";
 import { selectionTokens } from "@mqb/sdk/commands";
 import { outputUpserts } from "@mqb/sdk/tables";
-import { expressionsOf, FieldWatch, lenientField, type Predicate } from "@mqb/sdk/unstable";
+import { expressionsOf, FieldWatch, lenientField, type Predicate, withShorthand } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
-import { withShorthand } from "../shorthand.ts";
 import { ChangeFilter } from "./changes.ts";
 import { refilling } from "./refill.ts";
 

@@ -1,8 +1,7 @@
-import type { ConfigSchema, JsonSchema } from "@mqb/sdk/unstable";
+import type { ConfigSchema, JsonSchema } from "@mqb/core/plugin";
 
 /**
- * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`. Errors come from the
- * object schema, so they name the field.
+ * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`.
  */
 export function withShorthand<C>(schema: ConfigSchema<C>, key: string, description: string): ConfigSchema<C> {
   const { validate, jsonSchema, vendor } = schema["~standard"];
@@ -10,7 +9,14 @@ export function withShorthand<C>(schema: ConfigSchema<C>, key: string, descripti
     "~standard": {
       version: 1,
       vendor,
-      validate: (value) => validate(typeof value === "string" ? { [key]: value } : value),
+      validate(value) {
+        if (typeof value !== "string") return validate(value);
+
+        // The user wrote no field, so an issue with its path would be reported as a missing field.
+        const result = validate({ [key]: value });
+        if (result instanceof Promise || !result.issues) return result;
+        return { issues: result.issues.map(({ message }) => ({ message })) };
+      },
       ...(jsonSchema && {
         jsonSchema: {
           input: (options) => {
