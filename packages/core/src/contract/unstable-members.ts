@@ -100,6 +100,11 @@ declare module "../plugin.ts" {
      * sends them to the wrapped publisher again. With its option `as_record`, it writes the results of `toLetterRecord`.
      */
     readonly deadLetters?: boolean;
+    /**
+     * The middleware creates fields of its own, as a parser of lines does. If nothing describes the messages that it receives,
+     * `describe` is called with a partial description that has no columns.
+     */
+    readonly describesUnknownInput?: boolean;
     /** Guarantees that the middleware does not reference a batch or its bytes after `commit` or `send` settles. */
     readonly unsafeBufferReuse?: boolean;
   }
