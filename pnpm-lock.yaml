@@ -2341,6 +2341,9 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
+      re2js:
+        specifier: 'catalog:'
+        version: 2.14.0
       zod:
         specifier: 'catalog:'
         version: 4.7.4

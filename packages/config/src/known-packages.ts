@@ -108,7 +108,7 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
   },
   "@mqb/websocket": { endpoints: ["websocket"], schemes: ["ws", "wss"] },
   "@mqb/grpc": { endpoints: ["grpc"], schemes: ["grpc", "grpcs"] },
-  "@mqb/transform": { middlewares: ["transform", "edit", "flatten", "split"] },
+  "@mqb/transform": { middlewares: ["transform", "edit", "flatten", "split", "parse"] },
   "@mqb/lookup": { middlewares: ["lookup"] },
   "@mqb/dedup": { middlewares: ["deduplication", "dedup", "dedupe"] },
   "@mqb/aggregate": { middlewares: ["aggregate"] },

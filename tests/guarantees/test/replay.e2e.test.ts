@@ -105,6 +105,7 @@ const REPLAY_SAFE: Readonly<Record<string, Case>> = {
   lookup: { config: readOnlyLookup, upserts: [] },
   metrics: { config: {} },
   otel: { config: {} },
+  parse: { config: "json" },
   random_panic: { config: { enabled: false } },
   retry: { config: {} },
   schema_registry: { config: schemaRegistry, upserts: ["input"] },
