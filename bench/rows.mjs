@@ -36,7 +36,7 @@ export function* rows(seed) {
 }
 
 /** xorshift32: no state but one word, and good enough to keep a compressor and a branch predictor honest. @param {number} seed */
-function generator(seed) {
+export function generator(seed) {
   let word = (seed ^ 0x9e3779b9) >>> 0 || 1;
   return () => {
     word ^= word << 13;

@@ -45,6 +45,7 @@ const results = {
 const runs = `--runs=${flags.runs}`;
 results.jobs = section(["postgres"], "jobs.mjs", runs, `--rows=${flags.rows}`);
 results.parquet = section([], "parquet.mjs", runs, `--rows=${Math.ceil(flags.rows / 2)}`);
+results.logs = section([], "logs.mjs", runs, `--rows=${flags.rows}`);
 results.mirror = section(["postgres"], "mirror.mjs", runs);
 results.outbox = section(["postgres"], "outbox.mjs", runs);
 results.orders = section(["kafka", "postgres"], "orders.mjs", runs);
