@@ -1,5 +1,6 @@
 import type { MqbError } from "@mqb/sdk";
 import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { rejected } from "../errors.ts";
 
 /** Turns lines into fields. */
@@ -9,11 +10,15 @@ export interface LineFormat {
   /** Their types, if the format determines them. */
   readonly columns?: readonly ColumnDescription[];
   /**
-   * Returns the fields as a JSON object. It is text, because building values would take longer than parsing the line.
-   * @param line Not blank, and without its line break.
-   * @throws An `InvalidLine`.
+   * Appends the fields as a JSON object. The line is `bytes[start .. end)`: valid UTF-8, not blank, and without its line break.
+   * @throws An `InvalidLine`, possibly after a part of the object.
    */
-  parse(line: string): string;
+  write(bytes: Buffer, start: number, end: number, out: GrowingBuffer): void;
+}
+
+/** Implements `LineFormat.write` with a function from a line to its JSON. */
+export function fromText(parse: (line: string) => string): LineFormat["write"] {
+  return (bytes, start, end, out) => out.text(parse(bytes.toString("utf8", start, end)));
 }
 
 /** A line that does not have its format. The message continues a sentence about the line, and has none of its text. */

@@ -2,14 +2,17 @@ import { isUtf8 } from "node:buffer";
 import { isJsonObject, type JsonObject, type JsonValue, jsonEquals, parseJson, writeJson } from "@mqb/json";
 import { asBuffer, type MessageBatch, type Metadata, type Rejection, type Stage, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
-import { BatchBuilder, BufferPool, ChangeStep, GrowingBuffer } from "@mqb/sdk/unstable";
+import { BatchBuilder, BufferPool, ChangeStep, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
 import { rejected } from "../errors.ts";
 import { InvalidLine, type LineFormat } from "./line-format.ts";
 import type { ParseSettings } from "./options.ts";
 
 /** The size of the fields relative to that of their line, to allocate a batch's buffer once. */
 const GROWTH = 2;
-const REPLACEMENT_CHARACTER = "\uFFFD";
+const TAB = 0x09;
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const SPACE = 0x20;
 /** Senders choose the keys of logfmt and JSON, so an error quotes only plain ones. */
 const PLAIN_NAME = /^[\w.@-]{1,64}$/;
 
@@ -20,6 +23,7 @@ export class ParseStage implements Stage {
   private readonly field: string | undefined;
   private readonly prefix: string;
   private readonly pool = new BufferPool();
+  private readonly scratch = new GrowingBuffer();
 
   constructor(format: LineFormat, { field, prefix = "" }: ParseSettings) {
     this.format = format;
@@ -32,11 +36,15 @@ export class ParseStage implements Stage {
     const builder = new BatchBuilder(batch, out);
     const rejections: Rejection[] = [];
     const subject = this.field === undefined ? "the line" : `the field "${this.field}"`;
+    // Without a terminator, a character could span two payloads.
+    const isKnownUtf8 = batch.unsafeSlab?.terminator?.[0] === LINE_FEED && isSlabUtf8(batch.unsafeSlab);
 
     for (let index = 0; index < batch.length; index++) {
+      const mark = out.length;
       try {
-        if (this.write(batch, index, out)) builder.keep(index);
+        if (this.write(batch, index, isKnownUtf8, out)) builder.keep(index);
       } catch (error) {
+        out.length = mark;
         rejections.push({ index, error: error instanceof InvalidLine ? error.toRejection(subject) : error });
       }
     }
@@ -47,7 +55,7 @@ export class ParseStage implements Stage {
   }
 
   /** Appends the new payload of a message. Returns false for a blank line, which is filtered. */
-  private write(batch: MessageBatch, index: number, out: GrowingBuffer): boolean {
+  private write(batch: MessageBatch, index: number, isKnownUtf8: boolean, out: GrowingBuffer): boolean {
     const slab = batch.unsafeSlab;
     const bytes = slab ? slab.bytes : asBuffer(batch.payload(index));
     const start = slab?.starts[index] ?? 0;
@@ -60,14 +68,12 @@ export class ParseStage implements Stage {
       return true;
     }
 
-    const text = bytes.toString("utf8", start, end);
-    if (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes.subarray(start, end)))
+    if (!isKnownUtf8 && !isUtf8(bytes.subarray(start, end)))
       throw new InvalidLine("is not UTF-8", "convert the source to UTF-8, for example with iconv");
 
-    const line = lineOf(text);
-    if (line === undefined) return false;
-    if (this.prefix === "") out.text(this.format.parse(line));
-    else out.put(writeJson(this.fieldsOf(line)));
+    if (isBlank(bytes, start, end)) return false;
+    if (this.prefix === "") this.format.write(bytes, start, lineEnd(bytes, end), out);
+    else out.put(writeJson(this.fieldsOf(bytes.subarray(start, end))));
     return true;
   }
 
@@ -84,8 +90,8 @@ export class ParseStage implements Stage {
     if (value !== null && typeof value !== "string")
       throw new InvalidLine("is not a string", "set field to the top-level field that holds the line");
 
-    const line = lineOf(value ?? "");
-    const parsed: JsonObject = line === undefined ? new Map() : this.fieldsOf(line);
+    const line = Buffer.from(value ?? "");
+    const parsed: JsonObject = isBlank(line, 0, line.length) ? new Map() : this.fieldsOf(line);
     for (const [name, member] of parsed) {
       const existing = name === field ? undefined : row.get(name);
       if (existing === undefined || jsonEquals(existing, member)) continue;
@@ -98,20 +104,28 @@ export class ParseStage implements Stage {
     return writeJson(new Map([...row].flatMap((member) => (member[0] === field ? [...parsed] : [member]))));
   }
 
-  private fieldsOf(line: string): JsonObject {
-    const fields = parseJson(Buffer.from(this.format.parse(line))) as JsonObject;
+  private fieldsOf(line: Buffer): JsonObject {
+    const { scratch } = this;
+    scratch.length = 0;
+    this.format.write(line, 0, lineEnd(line, line.length), scratch);
+
+    const fields = parseJson(scratch.written()) as JsonObject;
     return this.prefix === "" ? fields : new Map(Array.from(fields, ([name, value]) => [this.prefix + name, value]));
   }
 }
 
-/** Removes the line break that a CRLF file, a socket or a container runtime leaves. Returns `undefined` for a blank line. */
-function lineOf(text: string): string | undefined {
-  if (text.trim() === "") return undefined;
+function isBlank(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at];
+    if (byte !== SPACE && byte !== TAB && byte !== CARRIAGE_RETURN && byte !== LINE_FEED) return false;
+  }
+  return true;
+}
 
-  let end = text.length;
-  if (text[end - 1] === "\n") end--;
-  if (text[end - 1] === "\r") end--;
-  return text.slice(0, end);
+/** Returns the end of a line that is not blank, before the break that a CRLF file, a socket or a container runtime leaves. */
+function lineEnd(bytes: Buffer, end: number): number {
+  const beforeLineFeed = bytes[end - 1] === LINE_FEED ? end - 1 : end;
+  return bytes[beforeLineFeed - 1] === CARRIAGE_RETURN ? beforeLineFeed - 1 : beforeLineFeed;
 }
 
 function readRow(payload: Uint8Array): JsonObject {

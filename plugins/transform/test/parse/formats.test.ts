@@ -1,5 +1,7 @@
+import { Message } from "@mqb/core/plugin";
+import { slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { parsed, parsedText } from "./support.ts";
+import { parsed, parsedText, send } from "./support.ts";
 
 const { raw } = String;
 const TIME = "[31/Jan/2026:00:55:36 +0100]";
@@ -8,6 +10,16 @@ describe("combined", () => {
   it("gives every field, with numbers, a UTC time and nulls", async () => {
     expect(await parsedText("combined", `::1 - - ${TIME} "GET /a?b=%20 HTTP/1.1" 502 157 "-" "curl/8"`)).toBe(
       '{"client":"::1","ident":null,"user":null,"time":"2026-01-30T23:55:36Z","method":"GET","path":"/a?b=%20","protocol":"HTTP/1.1","status":502,"bytes":157,"referer":null,"user_agent":"curl/8","malformed_request":null,"extra":null}',
+    );
+  });
+
+  it("reads each time of a batch, whatever it shares with the previous one", async () => {
+    const times = ["00:01 +0000", "00:59 +0000", "00:5x +0000", "00:60 +0000", "00:07 -0130", "01:07 -0130"];
+    const lines = times.map((time) => new Message(`h - - [31/Jan/2026:10:${time}] "-" 200 0`));
+    const { messages } = await send("combined", slabOf(lines));
+
+    expect(messages.map((message) => JSON.parse(message.text()).time)).toEqual(
+      ["10:00:01", "10:00:59", "11:30:07", "11:31:07"].map((clock) => `2026-01-31T${clock}Z`),
     );
   });
 
@@ -48,6 +60,7 @@ describe("combined", () => {
     ["prose", "2026/01/31 12:00:00 [error] 7#7: open() failed", "not in the combined"],
     ["a leading virtual host", `shop:80 10.0.0.1 - - ${TIME} "GET / HTTP/1.1" 200 0 "-" "a"`, "not in the combined"],
     ["a truncated line", `h - - ${TIME} "GET / HTTP/1.1" 200 0 "-" "Mozi`, "not in the combined"],
+    ["a second that does not exist", 'h - - [31/Jan/2026:00:00:61 +0000] "-" 200 0', "invalid time"],
     ["30 February", 'h - - [30/Feb/2026:00:00:00 +0000] "-" 200 0', "invalid time"],
   ])("rejects %s", async (_, line, reason) => {
     expect(await parsedText("combined", line)).toContain(reason);

@@ -1,8 +1,8 @@
 import { isJsonObject, type JsonValue, parseJson } from "@mqb/json";
-import { InvalidLine, type LineFormat } from "../line-format.ts";
+import { fromText, InvalidLine, type LineFormat } from "../line-format.ts";
 
 export function jsonFormat(): LineFormat {
-  return { parse };
+  return { write: fromText(parse) };
 }
 
 function parse(line: string): string {

@@ -1,5 +1,5 @@
 import { BYTE_ESCAPES, decodeByteEscapes } from "../escapes.ts";
-import { InvalidLine, type LineFormat, Members, OTHER_LAYOUT } from "../line-format.ts";
+import { fromText, InvalidLine, type LineFormat, Members, OTHER_LAYOUT } from "../line-format.ts";
 
 /** Every word needs its `=`. Other parsers read a bare word as `true`, and therefore accept any prose. */
 const PAIR = /\s*([^\s="]+)=(?:"([^"\\]*(?:\\.[^"\\]*)*)"|(?!")([^ \t\r\n]*))(?:[ \t\r\n]+|$)/sy;
@@ -19,7 +19,7 @@ const CONTROLS: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f"
 const MAX_CODE_POINT = 0x10ffff;
 
 export function logfmtFormat(): LineFormat {
-  return { parse };
+  return { write: fromText(parse) };
 }
 
 function parse(line: string): string {

@@ -1,6 +1,6 @@
 import { RE2JS, RE2JSSyntaxException } from "re2js";
 import { invalidConfig } from "../../errors.ts";
-import { InvalidLine, type LineFormat } from "../line-format.ts";
+import { fromText, InvalidLine, type LineFormat } from "../line-format.ts";
 
 /**
  * Finds the first match of a pattern in each line. RE2 takes linear time, whatever the pattern and the line are.
@@ -23,7 +23,7 @@ export function patternFormat(source: string): LineFormat {
     return `{${groups.map(({ key, number }) => `${key}:${JSON.stringify(matcher.group(number) ?? null)}`).join()}}`;
   }
 
-  return { fields: groups.map(({ name }) => name), parse };
+  return { fields: groups.map(({ name }) => name), write: fromText(parse) };
 }
 
 function compile(source: string): RE2JS {

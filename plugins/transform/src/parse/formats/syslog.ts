@@ -1,6 +1,6 @@
 // Syslog messages of RFC 5424 and RFC 3164, and the lines that rsyslog writes to files, which have no priority.
 import type { Clock } from "@mqb/sdk";
-import { InvalidLine, type LineFormat, Members, OTHER_LAYOUT, typedFields } from "../line-format.ts";
+import { fromText, InvalidLine, type LineFormat, Members, OTHER_LAYOUT, typedFields } from "../line-format.ts";
 import type { ParseSettings } from "../options.ts";
 import { SyslogTimes } from "./syslog-time.ts";
 
@@ -66,7 +66,7 @@ export function syslogFormat(settings: ParseSettings, clock: Clock): LineFormat 
     );
   }
 
-  return { ...FIELDS, parse };
+  return { ...FIELDS, write: fromText(parse) };
 }
 
 function quote(value: string | undefined): string {
