@@ -63,6 +63,7 @@ const ADDRESSES: Readonly<Record<string, string>> = {
   AMQP: "amqp://localhost",
   API: "https://api.example/v1",
   CH: "clickhouse://localhost:8123/default",
+  CLICKHOUSE: "clickhouse://localhost/shop",
   DATABASE: "postgres://app@localhost/shop",
   KAFKA: "kafka://localhost:9092",
   MONGO: "mongodb://localhost/shop",
