@@ -66,3 +66,14 @@ it("lets a table infer the types of a pattern's groups", async () => {
   );
   expect(await sqliteDatabase(dir.file("logs.db")).run(COLUMN_TYPES)).toEqual(["status,INTEGER", "bytes,TEXT"]);
 });
+
+it("mqb check lists the formats for an unknown one, and reports a bad pattern", async () => {
+  const { dir, run } = await createShell();
+  const steps = [{ parse: "nginx" }, { parse: { pattern: "(?<a>" } }];
+  await dir.write("mqb.yaml", JSON.stringify({ routes: { logs: { from: "a.log", steps, to: "a.jsonl" } } }));
+
+  const { code, stdout, stderr } = await run("mqb check");
+  expect(code).not.toBe(0);
+  expect(stdout + stderr).toContain('"combined"|"syslog"|"logfmt"|"json"');
+  expect(stdout + stderr).toContain("the pattern is invalid");
+});

@@ -38,7 +38,8 @@ function report(issue: SchemaIssue, input: unknown, schema: ConfigSchema, name: 
     }
     return;
   }
-  const value = valueAt(input, path);
+  // A string in place of the options is a shorthand, and so is the value of the field that the issue names.
+  const value = typeof input === "string" ? input : valueAt(input, path);
   if (value === undefined && path.length > 0) {
     fieldProblems.error("MQB_CONFIG_MISSING", `"${name}" needs the field "${field}"`);
   } else {

@@ -1,7 +1,8 @@
 import type { ConfigSchema, JsonSchema } from "@mqb/core/plugin";
 
 /**
- * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`.
+ * Allows a string in place of an object: `filter: "a > 1"` for `filter: { expression: "a > 1" }`. Errors come from the
+ * object schema, so they name the field.
  */
 export function withShorthand<C>(schema: ConfigSchema<C>, key: string, description: string): ConfigSchema<C> {
   const { validate, jsonSchema, vendor } = schema["~standard"];
@@ -9,14 +10,7 @@ export function withShorthand<C>(schema: ConfigSchema<C>, key: string, descripti
     "~standard": {
       version: 1,
       vendor,
-      validate(value) {
-        if (typeof value !== "string") return validate(value);
-
-        // The user wrote no field, so an issue with its path would be reported as a missing field.
-        const result = validate({ [key]: value });
-        if (result instanceof Promise || !result.issues) return result;
-        return { issues: result.issues.map(({ message }) => ({ message })) };
-      },
+      validate: (value) => validate(typeof value === "string" ? { [key]: value } : value),
       ...(jsonSchema && {
         jsonSchema: {
           input: (options) => {

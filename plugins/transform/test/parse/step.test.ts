@@ -108,10 +108,4 @@ describe("the options", () => {
     const problems = definition.check!(await settingsOf(config), fakeContext() as never);
     expect(problems).toMatchObject([{ level: "error", message: expect.stringContaining(message) }]);
   });
-
-  it("list the formats for an unknown shorthand, at the step itself", async () => {
-    expect(await definition.schema["~standard"].validate("nginx")).toEqual({
-      issues: [{ message: expect.stringContaining("combined") }],
-    });
-  });
 });
