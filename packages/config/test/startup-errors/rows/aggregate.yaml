@@ -32,7 +32,7 @@
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: single_writer, key: "${payload:k}", into: s, fields: {m: "ema(v, 1.5)"}}}]}}'
   error: ["fields.m", "0 < alpha <= 1"]
 - what: "a half-life with an unknown unit"
-  yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: single_writer, key: "${payload:k}", into: s, fields: {m: "ema(v, 5w)"}}}]}}'
+  yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: single_writer, key: "${payload:k}", into: s, fields: {m: "ema(v, 5y)"}}}]}}'
   error: ["fields.m", "ms, s, m, h"]
 - what: "sum without a path"
   yaml: '{input: {memory: {topic: a}, middlewares: [{aggregate: {consistency: single_writer, key: "${payload:k}", into: s, fields: {m: sum()}}}]}}'
