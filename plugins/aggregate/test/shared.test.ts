@@ -1,6 +1,6 @@
 import { batchOf, type StateStore } from "@mqb/core/plugin";
 import { texts } from "@mqb/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
 import { batchFrom, byK, contextWith, never, openOutput, storeOf } from "./setup.ts";
 
@@ -26,6 +26,20 @@ function contended(inner: StateStore, key: string, times: number): StateStore {
 }
 
 describe("shared states", () => {
+  it.each([1e3, 1e6])("continue from a newest time that was stored %d times too large", async (factor) => {
+    const seconds = 1_769_947_200;
+    const context = contextWith();
+    const store = storeOf(context);
+    const putMany = vi.spyOn(store, "putMany");
+    const { publisher, sink } = await openOutput({ ...config, time: "t", fields: { n: "decayed_count(1m)" } }, context);
+    await publisher.send(batchFrom([`{"k":1,"t":${seconds}}`]), never);
+    const { key } = putMany.mock.lastCall![0].at(-1)!;
+    await store.putMany([{ key, value: Buffer.from(`[1.0,${seconds * factor}.0]`) }]);
+
+    await publisher.send(batchFrom([`{"k":1,"t":${(seconds + 60) * 1e6}}`]), never);
+    expect(JSON.parse(texts(sink.messages)[1]!).a.n).toBe(1.5);
+  });
+
   it("are loaded and written with one call each per batch, whatever the number of keys", async () => {
     const { publisher, sink, context } = await openOutput(config);
     const store = storeOf(context);

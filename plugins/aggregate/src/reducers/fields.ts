@@ -1,4 +1,5 @@
 import { isJsonArray, JsonNumber, parseJson } from "@mqb/json";
+import { readUnixTime } from "@mqb/sdk/tables";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { Builtin, Slots, Step } from "../builtin/basic.ts";
 import { errors } from "../errors.ts";
@@ -17,6 +18,8 @@ interface Field {
 }
 
 const CLOSE = 0x7d;
+
+const YEAR_10000_SECONDS = 253_402_300_800;
 
 /** Named built-in aggregates. The state is one array of numbers in field order, followed by the newest time. */
 export class FieldsReducer implements Reducer<Slots> {
@@ -107,7 +110,7 @@ export class FieldsReducer implements Reducer<Slots> {
     for (const { builtin, at } of this.fields) {
       if (!builtin.exact) for (let i = at; i < at + builtin.slots; i++) slots[i] = toDouble(slots[i]!);
     }
-    if (slots.length > size) slots[size] = toDouble(slots[size]!);
+    if (slots.length > size) slots[size] = storedSeconds(toDouble(slots[size]!));
     if (slots.some((slot) => Number.isNaN(slot))) throw invalid("a number is out of range");
     return slots;
   }
@@ -136,6 +139,15 @@ export class FieldsReducer implements Reducer<Slots> {
     this.reason = reason;
     return undefined;
   }
+}
+
+/**
+ * Releases up to 0.2.0 took microseconds and nanoseconds for milliseconds, and so stored a time after the year 9999. Every
+ * later message would be late beside it, so read it as the finer unit that it is.
+ */
+function storedSeconds(newest: number): number {
+  const time = newest < YEAR_10000_SECONDS ? undefined : readUnixTime(`${newest}`);
+  return time ? time.epochMilliseconds / 1000 : newest;
 }
 
 function prefixOf(name: string, index: number): Buffer {
