@@ -31,8 +31,8 @@ export class InvalidLine extends Error {
   }
 
   /** @param subject Where the line was, such as `the field "message"`. */
-  toRejection(subject: string): MqbError {
-    return rejected("parse", `${subject} ${this.message}`, { hint: this.hint, cause: this.cause });
+  toRejection(subject: string, hint = this.hint): MqbError {
+    return rejected("parse", `${subject} ${this.message}`, { hint, cause: this.cause });
   }
 }
 

@@ -4,7 +4,7 @@ import { asBuffer, type MessageBatch, type Metadata, type Rejection, type Stage,
 import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
 import { BatchBuilder, BufferPool, ChangeStep, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
 import { rejected } from "../errors.ts";
-import { InvalidLine, type LineFormat } from "./line-format.ts";
+import { InvalidLine, type LineFormat, OTHER_LAYOUT } from "./line-format.ts";
 import type { ParseSettings } from "./options.ts";
 
 /** The size of the fields relative to that of their line, to allocate a batch's buffer once. */
@@ -13,6 +13,7 @@ const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const SPACE = 0x20;
+const OPEN_BRACE = 0x7b;
 /** Senders choose the keys of logfmt and JSON, so an error quotes only plain ones. */
 const PLAIN_NAME = /^[\w.@-]{1,64}$/;
 
@@ -35,7 +36,6 @@ export class ParseStage implements Stage {
     const out = new GrowingBuffer(GROWTH * batch.byteLength, this.pool);
     const builder = new BatchBuilder(batch, out);
     const rejections: Rejection[] = [];
-    const subject = this.field === undefined ? "the line" : `the field "${this.field}"`;
     // Without a terminator, a character could span two payloads.
     const isKnownUtf8 = batch.unsafeSlab?.terminator?.[0] === LINE_FEED && isSlabUtf8(batch.unsafeSlab);
 
@@ -45,13 +45,27 @@ export class ParseStage implements Stage {
         if (this.write(batch, index, isKnownUtf8, out)) builder.keep(index);
       } catch (error) {
         out.length = mark;
-        rejections.push({ index, error: error instanceof InvalidLine ? error.toRejection(subject) : error });
+        rejections.push({
+          index,
+          error: error instanceof InvalidLine ? this.reject(error, batch.payload(index)) : error,
+        });
       }
     }
 
     const written = out.written();
     const result = builder.finish(written, (index) => withoutUnparsedRows(batch.metadata(index), batch.shared));
     return { ...result, rejected: rejections, unsafeRelease: () => this.pool.release(written) };
+  }
+
+  private reject(error: InvalidLine, payload: Uint8Array): Error {
+    if (this.field !== undefined) return error.toRejection(`the field "${this.field}"`);
+
+    // Docker and log shippers wrap each line in a JSON object.
+    const isWrapped = error.hint === OTHER_LAYOUT && payload[0] === OPEN_BRACE;
+    return error.toRejection(
+      "the line",
+      isWrapped ? "if the line is in a JSON field, name it, as in field: log" : undefined,
+    );
   }
 
   /** Appends the new payload of a message. Returns false for a blank line, which is filtered. */

@@ -18,6 +18,11 @@ describe("a batch", () => {
       { kind: "permanent", message: expect.stringContaining("the line is not UTF-8") },
     ]);
   });
+
+  it("suggests field for a line that is wrapped in JSON", async () => {
+    const { errors } = await send("combined", batchOf([new Message('{"log":"::1 - -"}')]));
+    expect(errors).toMatchObject([{ hint: expect.stringContaining("field: log") }]);
+  });
 });
 
 describe("field and prefix", () => {
