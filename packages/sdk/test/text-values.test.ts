@@ -140,11 +140,26 @@ describe("date formats", () => {
   });
 
   it.each([
+    ["mm", "05"],
+    ["HH MM/DD", "15 01/02"],
+    ["HH:MM", "15:05"],
+    ["yyyy-mm-dd hh mm", "2026-01-02 15 05"],
+    ["MMM D [at] h:mm A", "Jan 2 at 3:05 PM"],
+    ["%d %Q", "02 %Q"],
+  ])("%s writes %s", (format, text) => {
+    expect(compileDateWriter(format)(readDateTime("2026-01-02T15:05:07Z")!)).toBe(text);
+  });
+
+  it.each(["YYYY-DDD", "Do MMM", "today"])("%s cannot be written", (format) => {
+    expect(() => compileDateWriter(format)).toThrow(/unknown letters/);
+  });
+
+  it.each([
     ["MM/YYYY", /lacks a day/],
     ["%F %I:%M", /no %p/],
     ["%F %Q", /%Q/],
     ["DD.MM.YYYY QQ", /QQ/],
-    ["%Y-%M-%d", /lacks a day/],
+    ["%Y-%M-%d", /lacks a month/],
     ["%F %d", /day twice/],
   ])("%s cannot be read", (format, reason) => {
     expect(() => compileDateReader(format)).toThrow(reason);

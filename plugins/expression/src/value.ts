@@ -50,6 +50,11 @@ export function isObject(value: Value): value is ReadonlyMap<string, Value> {
   return value instanceof Map;
 }
 
+/** The date of null is an object, so that it has methods, but it stands for null. */
+export function isNull(value: Value): boolean {
+  return value === null || (value instanceof Moment && value.isMissing);
+}
+
 /** Returns the name that `type()` reports. */
 export function typeName(value: Value): string {
   if (value === null) return "null";

@@ -63,7 +63,7 @@ test.each([
   expect(filter(source, t)).toBe(expected);
 });
 
-describe.each(["12/Oct/2021:03:31:44 +0000", "0000-00-00", "2024", true, [1]])("the unreadable time %j", (t) => {
+describe.each(["12/Oct/2021:03:31:44 +0000", "Europe/Berlin", true, [1]])("the unreadable time %j", (t) => {
   test.each([
     "d(t) > d('2026-01-01')",
     "not (d(t) > d('2026-01-01'))",
@@ -103,6 +103,25 @@ test.each([null, ""])("%j is a missing date", (t) => {
   expect(filter("d(t) > d('2026-01-01') or none == null", t, false)).toBe(true);
 });
 
+test.each([null, ""])("the date of %j has a default, and no text", (t) => {
+  expect(compute("[d(t) ?? 1, parseDate(t, '%F') ?? 2, join([d(t), 3])]", t)).toEqual([1, 2, "3"]);
+  expect(() => compute("`k-${d(t)}`", t, { lenient: true })).toThrow(/null or empty/);
+});
+
+test.each([20260201, "20260201", 20260201120000])("the digits %j are a date", (t) => {
+  expect(filter("d(t).format('%F') == '2026-02-01' and year(t) == 2026 and t > '2026-01-01'", t)).toBe(true);
+});
+
+test.each(["2024", "202602011200", "63072000000", 63072000000])("the number %j is too doubtful to compare", (t) => {
+  expect(filter("t < '1980-01-01'", t)).toBe("t is a number that could mean several times");
+});
+
+test("the hint for a zero date is to test it", () => {
+  expect(() => compute("d(t)", "0000-00-00")).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining("isValid") }),
+  );
+});
+
 test("a null in another field does not hide an unreadable number", () => {
   expect(filter("none == null and t > 5", "many")).toMatch(/non-numeric/);
   expect(() => compute("[none, number(t)]", "many")).toThrow(/invalid number/);
@@ -110,6 +129,7 @@ test("a null in another field does not hide an unreadable number", () => {
 
 test("d() does not take Unix seconds for a day in 1970", () => {
   expect(filter("d(t) > d('2026-01-01')", 1769947200)).toMatch(/t looks like Unix seconds/);
+  expect(filter("d(t) > d('2026-01-01')", 1769947200, false)).toMatch(/t looks like Unix seconds/);
   expect(filter("d(t * 1000) > d('2026-01-01')", 1769947200)).toBe(true);
 });
 
@@ -122,6 +142,12 @@ test.each<[string, unknown, unknown]>([
   ["d(t).tz('Europe/Berlin').startOf('hour')", "2026-10-25T01:30:00Z", "2026-10-25T02:00:00+01:00"],
   ["d(t).endOf('month').format('%F')", "0004-02-03", "0004-02-29"],
   ["`${d(t)}`", "2026-02-01 12:00:00.123456+00", "2026-02-01T12:00:00.123456Z"],
+  [
+    "map(t, duration(#))",
+    ["02:00:00", "-00:00:01", "1 day 02:03:04.7", "-1 days +25:00:00"],
+    [7200, -1, 93784.7, 3600],
+  ],
+  ["d('2026-01-31 00:00:00.0009').add(t)", "1 year 1 mon -3 days 04:05:06.000101", "2027-02-25T04:05:06.001001Z"],
   ["replace(t, '.', '$&')", "a.b.c", "a$&b$&c"],
   ["t.replace('', 'x')", "ab", "ab"],
   ["replace(t, 'a', 'b')", null, null],
@@ -136,7 +162,7 @@ test.each<[string, unknown, unknown]>([
 test.each<[string, unknown, RegExp]>([
   ["parseDate(t, 'DD.MM.YYYY')", "01/31/2026", /^t is not a valid date in the format DD.MM.YYYY$/],
   ["[none, parseJson(t)]", "{a: 1}", /^t is not valid JSON$/],
-  ["join(t)", [[1]], /cannot be a string/],
+  ["join(t)", [[1]], /^join: an item/],
   ["d(t).year()", "infinity", /infinite/],
   ["d(t).add(1e9, 'year')", "2026-01-01", /out of range/],
   ["replace(t, 'a', t)", "a".repeat(100_000), /steps/],
@@ -147,6 +173,7 @@ test.each<[string, unknown, RegExp]>([
 test.each([
   ["d(t) > d('01/02/2026')", /"01\/02\/2026" is not a valid date/],
   ["parseDate(t, 'MM/YYYY')", /invalid date format: it lacks a day/],
+  ["d(t).format('Do MMM') == ''", /invalid date format: it has the unknown letters o/],
   ["parseDate(t, '%F', 'Berlin')", /unknown time zone/],
 ])("%s does not compile", (source, reason) => {
   expect(() => predicate(source)).toThrow(reason);

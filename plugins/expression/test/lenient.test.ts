@@ -57,11 +57,19 @@ test.each<[string, number[]]>([
 test.each(["on", "on == true", "false != on", "bool(on)", "not (not on)", "on and true", "(on ? 1 : 0) == 1"])(
   "%s reads the booleans of any source",
   (source) => {
-    const values = [true, "true", 1, "1", "t", false, "FALSE", 0, "0", "f"];
+    const values = [true, "true", 1, "1", "t", "\u0001", false, "FALSE", 0, "0", "f", "\u0000"];
     const result = predicate(source, OPTIONS).test(batchOf(values.map((on) => new Message(JSON.stringify({ on })))));
-    expect([[...result.matched], result.failed]).toEqual([[0, 1, 2, 3, 4], undefined]);
+    expect([[...result.matched], result.failed]).toEqual([[0, 1, 2, 3, 4, 5], undefined]);
   },
 );
+
+test("a boolean and a BIT(1) equal 1 or 0", () => {
+  const batch = batchOf([true, "\u0001", false, "\u0000"].map((on) => new Message(JSON.stringify({ on }))));
+  expect(["on == 1", "on != 0"].map((source) => [...predicate(source, OPTIONS).test(batch).matched])).toEqual([
+    [0, 1],
+    [0, 1],
+  ]);
+});
 
 test("reads only metadata of a payload that is not JSON", () => {
   const batch = batchOf([new Message("open", { topic: "door" })]);

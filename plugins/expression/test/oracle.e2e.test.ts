@@ -44,6 +44,7 @@ test.each([
 // Also listed there.
 test.each([
   ['date("2024-03-15 10:20")', { value: 1710498000 }, { error: expect.any(String) }],
+  ['duration("-1h")', { value: -3600 }, { error: expect.any(String) }],
   ["d(text)", { error: "text is not a date in ISO 8601 or a Unix time" }, { value: "Invalid date" }],
   ["d(null)", { value: null }, { value: "Invalid date" }],
 ])("reads more times, and has no placeholder for the others: %s", async (source, actual, theirs) => {

@@ -177,7 +177,8 @@ export async function stepFaultsOf(source: Source): Promise<{ faults: string[]; 
     const cases = new Map<Check, [Row, string][]>();
     for (const row of source.rows) {
       const emitted = jsonOf(recording, row);
-      const checks = emitted === "null" ? NULLS : [...(CHECKS[row.value!.kind] ?? []), ...ANY];
+      const kind = row.column.type === "bit(1)" ? "boolean" : row.value?.kind;
+      const checks = emitted === "null" ? NULLS : [...(CHECKS[kind!] ?? []), ...ANY];
       for (const check of checks) cases.set(check, [...(cases.get(check) ?? []), [row, emitted]]);
       checked += checks.length;
     }

@@ -2,7 +2,7 @@
 import { readMoment } from "../dates/create.ts";
 import type { Moment } from "../dates/moment.ts";
 import type { Node } from "../syntax/tree.ts";
-import { isList, type Value } from "../value.ts";
+import { isList, isNull, type Value } from "../value.ts";
 import { chainOf } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
 import { asNumber, isTime, lenientOperator } from "./lenient.ts";
@@ -64,6 +64,13 @@ export function arithmeticOrOrder(
   if (compares && leftRead) return (frame) => compute(asNumber(a(frame)), b(frame));
   if (compares && rightRead) return (frame) => compute(a(frame), asNumber(b(frame)));
   return (frame) => compute(a(frame), b(frame));
+}
+
+export function withDefault(code: Code, fallback: Code): Code {
+  return (frame) => {
+    const value = code(frame);
+    return isNull(value) ? fallback(frame) : value;
+  };
 }
 
 export function expectBoolean(value: Value): boolean {

@@ -188,10 +188,9 @@ function numberTest({ operator, left, right }: Binary, resolver: SlotResolver): 
   const name = isSwapped ? (SWAPPED[operator] ?? operator) : operator;
   const [less, equal, greater] = COMPARISON_RESULTS[name]!;
   const isEquality = name === "==" || name === "!=";
-  // The results for a missing or null field, for an array or object (which may be unreadable), and for a boolean.
+  // The results for a missing or null field, and for an array or object, which may be unreadable.
   const missingResult = isConverted || !isEquality ? TestResult.notScalar : less;
   const nestedResult = isConverted || !isEquality ? TestResult.notScalar : TestResult.unknown;
-  const booleanResult = isConverted || !isEquality ? TestResult.unknown : less;
   const column = resolver.numberOf(slot);
   return ({ kinds, width, numbers, numberWidth }, { length }, testResults) => {
     // Branchless, because the outcome is unpredictable.
@@ -207,9 +206,8 @@ function numberTest({ operator, left, right }: Binary, resolver: SlotResolver): 
     for (let i = 0, at = column; others > 0 && i < length; i++, at += numberWidth) {
       if (Number.isNaN(numbers[at]!)) {
         const kind = kinds[i * width + slot]!;
-        if (kind === FieldKind.number || kind === FieldKind.string) testResults[i] = TestResult.unknown;
-        else if (kind === FieldKind.true || kind === FieldKind.false) testResults[i] = booleanResult;
-        else testResults[i] = kind >= FieldKind.object ? nestedResult : missingResult;
+        if (kind === FieldKind.absent || kind === FieldKind.null) testResults[i] = missingResult;
+        else testResults[i] = kind >= FieldKind.object ? nestedResult : TestResult.unknown;
       }
     }
   };

@@ -14,7 +14,7 @@ import { METADATA_NAMES } from "../syntax/sql.ts";
 import type { Assignment, CallNode, Node } from "../syntax/tree.ts";
 import { Interval, isList, isNumber, isObject, type Value } from "../value.ts";
 import { member, slice } from "./access.ts";
-import { arithmeticOrOrder, expectBoolean, isFieldAccess, isTextual, lenientBinary } from "./binary.ts";
+import { arithmeticOrOrder, expectBoolean, isFieldAccess, isTextual, lenientBinary, withDefault } from "./binary.ts";
 import { type BulkTest, bulkTest } from "./bulk.ts";
 import { type Chain, chainOf, type Fields } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
@@ -253,7 +253,7 @@ class Compiler {
     }
     if (operator === "and") return (frame) => (expectBoolean(a(frame)) ? b(frame) : false);
     if (operator === "or") return (frame) => (expectBoolean(a(frame)) ? true : b(frame));
-    if (operator === "??") return (frame) => a(frame) ?? b(frame);
+    if (operator === "??") return withDefault(a, b);
     if (operator === "in" || operator === "not in") {
       const contains = OPERATORS[operator]!;
       return (frame) => {

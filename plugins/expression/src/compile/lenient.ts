@@ -8,8 +8,15 @@ import { Interval, isEqual, isList, isNumber, type Value } from "../value.ts";
 import { OPERATORS, type Operator } from "./operators.ts";
 
 const TRUTHS: ReadonlyMap<Value, boolean> = new Map<Value, boolean>([
-  ...[1, "1", "t"].map((value) => [value, true] as const),
-  ...[0, "0", "f"].map((value) => [value, false] as const),
+  ...[1, "1", "t", "\u0001"].map((value) => [value, true] as const),
+  ...[0, "0", "f", "\u0000"].map((value) => [value, false] as const),
+]);
+/** The values of a boolean and of MySQL's `BIT(1)`, which equal 1 and 0. */
+const BITS: ReadonlyMap<Value, number> = new Map<Value, number>([
+  [true, 1],
+  ["\u0001", 1],
+  [false, 0],
+  ["\u0000", 0],
 ]);
 const MISSING = new Moment(Number.NaN);
 
@@ -22,7 +29,7 @@ export function asBoolean(value: Value): Value {
   return typeof value === "string" && /^(?:true|false)$/i.test(value) ? value.length === "true".length : value;
 }
 
-/** Where a boolean is expected, also reads the `1` and `0` of SQLite and MySQL, and the `t` and `f` of PostgreSQL's CSV. */
+/** Where a boolean is expected, also reads the `1` and `0` of SQLite and MySQL, the byte of `BIT(1)`, and the `t` and `f` of PostgreSQL's CSV. */
 export function asTruth(value: Value): Value {
   return TRUTHS.get(value) ?? asBoolean(value);
 }
@@ -41,7 +48,7 @@ function asMoment(value: Value): Moment | undefined {
 function equals(left: Value, right: Value): boolean {
   if (left instanceof Moment) return equalsMoment(left, right);
   if (right instanceof Moment) return equalsMoment(right, left);
-  if (isEqual(left, right)) return true;
+  if (isEqual(BITS.get(left) ?? left, BITS.get(right) ?? right)) return true;
   if (isTime(right) || isTime(left)) return readMoment(left)?.compare(readMoment(right) ?? MISSING) === 0;
   return typeof left !== typeof right && isEqual(asBoolean(asNumber(left)), asBoolean(asNumber(right)));
 }

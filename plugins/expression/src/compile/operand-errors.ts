@@ -33,7 +33,9 @@ export function withOperandErrors(compute: Operator, operands: Operands): Operat
 /** The error for a time that is compared with a value that is present, but no time. */
 function timeOperandError({ left, right, readsTimes, asNumbers }: Operands, a: Value, b: Value): Error | undefined {
   if (!readsTimes || asNumbers || a === null || b === null || isTime(a) === isTime(b)) return undefined;
-  return notADate(fieldName(isTime(a) ? right : left));
+  const [node, value] = isTime(a) ? [right, b] : [left, a];
+  if (node.type !== "literal") return notADate(fieldName(node), value);
+  return unreadableValue(`the constant ${JSON.stringify(value)} is not a date`, "write it as in '2026-01-31'");
 }
 
 function stringOperandError({ operator, left, right, asNumbers }: Operands, a: Value, b: Value): Error | undefined {

@@ -1,5 +1,6 @@
 import { dateOf, dayOfYear as dayOfYearOf, daysOf, isoWeekOf, weekdayOf } from "@mqb/sdk/unstable";
 import { evaluationError } from "../errors.ts";
+import { readTimeOfDay } from "./time-of-day.ts";
 
 export type Unit = "second" | "minute" | "hour" | "day" | "week" | "month" | "quarter" | "year";
 
@@ -11,7 +12,7 @@ const NAMES: Readonly<Record<Unit, readonly string[]>> = {
   hour: ["h", "hour", "hours"],
   day: ["d", "day", "days"],
   week: ["w", "week", "weeks"],
-  month: ["M", "month", "months"],
+  month: ["M", "mon", "mons", "month", "months"],
   quarter: ["Q", "quarter", "quarters"],
   year: ["y", "year", "years"],
 };
@@ -31,13 +32,18 @@ export function parseUnit(name: string): Unit {
   return found;
 }
 
-/** Parses amounts and units, such as `1d 2h`. */
+/** Parses amounts and units, such as `1d 2h`, or an interval of PostgreSQL, such as `1 mon -3 days 04:05:06.7`. */
 export function parseDuration(text: string): readonly { readonly amount: number; readonly unit: Unit }[] {
   if (text.length > 200) throw evaluationError("duration: the string is too long");
-  const parts = [...text.matchAll(/\s*(\d+)\s*([A-Za-z]+)/gy)];
-  const read = parts.reduce((sum, [part]) => sum + part.length, 0);
-  if (parts.length === 0 || text.slice(read).trim() !== "") throw evaluationError("duration: expected e.g. 1d 2h");
-  return parts.map(([, amount, unit]) => ({ amount: Number(amount), unit: parseUnit(unit!) }));
+  const parts = [...text.matchAll(/\s*([+-]?\d+)\s*([A-Za-z]+)/gy)];
+  const terms = parts.map(([, amount, unit]) => ({ amount: Number(amount), unit: parseUnit(unit!) }));
+
+  const rest = text.slice(parts.reduce((sum, [part]) => sum + part.length, 0)).trim();
+  if (rest === "" && terms.length > 0) return terms;
+  // Without its seconds, `10:20` could be hours or minutes.
+  const nanoseconds = /^[+-]?\d+:\d\d:[\d.]+$/.test(rest) ? readTimeOfDay(rest.replace(/^\+/, "")) : undefined;
+  if (nanoseconds === undefined) throw evaluationError("duration: expected e.g. 1d 2h");
+  return [...terms, { amount: nanoseconds / 1e9, unit: "second" }];
 }
 
 /** The functions below take wall-clock times, represented as if they were UTC. */

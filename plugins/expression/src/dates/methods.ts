@@ -17,7 +17,7 @@ import {
   unitsBetween,
   weekday,
 } from "./calendar.ts";
-import { createMoment, findZone } from "./create.ts";
+import { compileFormat, createMoment, findZone } from "./create.ts";
 import { Moment } from "./moment.ts";
 
 type MethodCall = (moment: Moment, inputs: readonly Value[]) => Value;
@@ -76,7 +76,7 @@ export const METHODS: Readonly<Record<string, Method>> = {
   format: {
     inputs: [0, 1],
     prepare(site) {
-      const writerOf = preparedArgument(site, 0, compileDateWriter);
+      const writerOf = preparedArgument(site, 0, (format) => compileFormat(compileDateWriter, format));
       return (moment, inputs) => moment.format(inputs.length === 0 ? writeDefaultFormat : writerOf(inputs));
     },
   },

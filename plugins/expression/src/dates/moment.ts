@@ -16,7 +16,7 @@ export interface MomentStyle {
  * The result of `d(…)`: an instant with a time zone. Three kinds have no position in the calendar:
  * - A missing date comes from null or an empty string. As in SQL, it compares as false, and its parts are null.
  * - An infinite date is PostgreSQL's `infinity` or `-infinity`. It can be compared and written.
- * - An unreadable date throws at every use except `isValid()`.
+ * - An unreadable date throws at every use except `isValid()`, because every use reads `epoch`.
  */
 export class Moment {
   /** Nanoseconds within the millisecond. */
@@ -87,10 +87,14 @@ export class Moment {
   }
 
   /** Returns the date whose wall-clock time `compute` gives. A date that has none stays as it is. */
-  change(compute: (wall: number) => number, nanos = this.nanos): Moment {
+  change(compute: (wall: number) => number, startNanos = this.nanos): Moment {
     if (!Number.isFinite(this.#epoch)) return this;
-    const wall = compute(this.wall);
-    if (!(Math.abs(wall) <= MAX_EPOCH)) throw unreadableValue("the resulting date is out of range");
+    const computed = compute(this.wall);
+    if (!(Math.abs(computed) <= MAX_EPOCH)) throw unreadableValue("the resulting date is out of range");
+
+    // A duration can have microseconds.
+    const allNanos = startNanos + Math.round((computed - Math.floor(computed)) * 1000) * 1000;
+    const [wall, nanos] = [Math.floor(computed) + Math.floor(allNanos / 1e6), allNanos % 1e6];
 
     const { zone } = this.style;
     if (!zone) return new Moment(wall, nanos, this.style);
@@ -116,7 +120,7 @@ export class Moment {
   }
 
   private toDateTime(hasFraction: boolean): DateTime {
-    const wall = Math.floor(this.wall);
+    const { wall } = this;
     const seconds = Math.floor(wall / 1000);
     const nanos = hasFraction ? (wall - seconds * 1000) * 1e6 + this.nanos : 0;
     const fraction = nanos === 0 ? "" : `${nanos}`.padStart(9, "0").replace(/(?:000)+$/, "");

@@ -1,6 +1,6 @@
 import { InvalidValue, parseTime, readDateTime } from "@mqb/sdk/tables";
 
-const CLOCK = /^-?\d{1,3}:\d\d/;
+const CLOCK = /^-?\d+:\d\d/;
 
 /**
  * Returns the nanoseconds since midnight of a time such as `9:30` or `03:04:05.678+02`. One with an offset is converted to UTC.

@@ -1,5 +1,5 @@
-import { compileDateReader, type DateReader, InvalidValue } from "@mqb/sdk/tables";
-import { createMoment, findZone, zoneOfName } from "../dates/create.ts";
+import { compileDateReader } from "@mqb/sdk/tables";
+import { compileFormat, createMoment, findZone, zoneOfName } from "../dates/create.ts";
 import { Moment, type MomentStyle } from "../dates/moment.ts";
 import { evaluationError, unreadableValue } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
@@ -33,10 +33,12 @@ export function constantDate(call: Call, { constants }: CallSite): Value {
 function prepareD(site: CallSite): Call {
   const [name] = site.names;
   const styleOf = prepareStyle(site, 1, site.isLenient);
+  // The long form keeps mq-bridge's result for a constant or a computed number.
+  const checksUnit = site.isLenient || name !== undefined;
   return (inputs) => {
     const [value = Date.now()] = inputs;
     const style = styleOf(inputs);
-    if (site.isLenient && looksLikeSeconds(value)) return Moment.unreadable(() => ambiguousUnit(name));
+    if (checksUnit && looksLikeSeconds(value)) return Moment.unreadable(() => ambiguousUnit(name));
     return createMoment(value, style, name);
   };
 }
@@ -55,7 +57,7 @@ function ambiguousUnit(name: string | undefined): Error {
 
 function prepareParseDate(site: CallSite): Call {
   const [name = "the first argument of parseDate"] = site.names;
-  const readerOf = preparedArgument(site, 1, compileFormat);
+  const readerOf = preparedArgument(site, 1, (format) => compileFormat(compileDateReader, format));
   const styleOf = prepareStyle(site, 2, true);
   const format = typeof site.constants[1] === "string" ? `the format ${site.constants[1]}` : "the given format";
   const createError = (): Error =>
@@ -71,15 +73,6 @@ function prepareParseDate(site: CallSite): Call {
     const time = typeof text === "string" ? readerOf(inputs).read(text) : undefined;
     return time ? Moment.of(time, style) : Moment.unreadable(createError);
   };
-}
-
-function compileFormat(format: string): DateReader {
-  try {
-    return compileDateReader(format);
-  } catch (error) {
-    if (!(error instanceof InvalidValue)) throw error;
-    throw evaluationError(`invalid date format: ${error.message}`);
-  }
 }
 
 /** @param index The optional argument that names the time zone. */

@@ -1,6 +1,6 @@
 import { RE2JS, RE2JSSyntaxException } from "re2js";
-import { evaluationError } from "../errors.ts";
-import { isEqual, isList, typeName, type Value } from "../value.ts";
+import { evaluationError, unreadableValue } from "../errors.ts";
+import { isEqual, isList, isNull, isNumber, isObject, typeName, type Value } from "../value.ts";
 import { listAt, preparedArgument, type Steps, stringAt, type ZenFunction } from "./arguments.ts";
 import { toText } from "./types.ts";
 
@@ -31,12 +31,18 @@ export const STRINGS: Readonly<Record<string, ZenFunction>> = {
 
 /** Omits null items, as SQL's `concat_ws` does. */
 function join(inputs: readonly Value[], steps: Steps): string {
-  const items = listAt(inputs, 0).filter((item) => item !== null);
+  const items = listAt(inputs, 0).filter((item) => !isNull(item));
+  if (items.some((item) => isList(item) || isObject(item)))
+    throw unreadableValue(
+      "join: an item is an array or an object",
+      "convert the items first, as in join(map(list, toJson(#)))",
+    );
   return joinWithin(items.map(toText), inputs.length > 1 ? stringAt(inputs, 1) : ",", steps);
 }
 
 /** Replaces every occurrence. Both strings are plain text, not patterns. */
 function replace(inputs: readonly Value[], steps: Steps): string {
+  if (inputs.some(isNumber)) throw unreadableValue("replace: an argument is a number", "convert it with string(…)");
   const [text, part, replacement] = [stringAt(inputs, 0), stringAt(inputs, 1), stringAt(inputs, 2)];
   return part === "" ? text : joinWithin(text.split(part), replacement, steps);
 }

@@ -1,7 +1,8 @@
 import { compileDateWriter } from "@mqb/sdk/tables";
 import { dayOfYear, endOf, isoWeek, parseDuration, parseUnit, startOf, type Unit, weekday } from "../dates/calendar.ts";
-import { END_OF_TIME_MS, notADate, readMoment } from "../dates/create.ts";
+import { notADate, readMoment } from "../dates/create.ts";
 import { Moment } from "../dates/moment.ts";
+import { isInUnit } from "../dates/numbers.ts";
 import { readTimeOfDay } from "../dates/time-of-day.ts";
 import { evaluationError } from "../errors.ts";
 import { toDouble } from "../number/arithmetic.ts";
@@ -65,12 +66,12 @@ export const TIMES: Readonly<Record<string, ZenFunction>> = {
 
 /** @param name The field that has the value, for the error. */
 function secondsOf(value: Value, name: string | undefined): number {
-  if (isNumber(value) && Math.abs(toDouble(value)) * 1000 < END_OF_TIME_MS) return Math.trunc(toDouble(value));
+  if (isNumber(value) && isInUnit(toDouble(value), 1000)) return Math.trunc(toDouble(value));
 
   const moment = readMoment(value);
   if (moment && !moment.isMissing) return Math.floor(moment.finiteEpoch / 1000);
   if (moment || value === null || value === "") throw evaluationError("date: the value is null or empty");
-  throw notADate(name);
+  throw notADate(name, value);
 }
 
 function timeOfDay(value: Value, name: string | undefined): Value {
@@ -83,7 +84,8 @@ function timeOfDay(value: Value, name: string | undefined): Value {
 function duration(value: Value): Value {
   if (isNumber(value)) return value;
   if (typeof value !== "string") throw evaluationError(`duration: a ${typeName(value)} is not a duration`);
-  return parseDuration(value).reduce((sum, { amount, unit }) => sum + amount * SECONDS[unit], 0);
+  const seconds = parseDuration(value).reduce((sum, { amount, unit }) => sum + amount * SECONDS[unit], 0);
+  return Number(seconds.toFixed(6));
 }
 
 function boundaryUnit(name: string): Unit {

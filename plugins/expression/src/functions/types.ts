@@ -1,7 +1,7 @@
 import { Moment } from "../dates/moment.ts";
 import { evaluationError, unreadableValue } from "../errors.ts";
 import { numberFromText, numberText } from "../number/text.ts";
-import { isList, isNumber, isObject, typeName, type Value } from "../value.ts";
+import { isList, isNull, isNumber, isObject, typeName, type Value } from "../value.ts";
 import type { ZenFunction } from "./arguments.ts";
 
 const unary = (compute: (value: Value) => Value): ZenFunction => ({
@@ -35,16 +35,17 @@ function toNumber(value: Value): Value {
 export function toText(value: Value): string {
   if (typeof value === "string") return value;
   if (isNumber(value)) return numberText(value);
+  if (value instanceof Moment && value.isMissing) throw evaluationError("string: the date is null or empty");
   if (value === null || typeof value === "boolean" || value instanceof Moment) return String(value);
   throw evaluationError(`string: a ${typeName(value)} cannot be a string`);
 }
 
 function toBool(value: Value): boolean {
-  if (value === null) return false;
+  if (isNull(value)) return false;
   if (typeof value === "boolean") return value;
   if (isNumber(value)) return value !== 0;
   if (typeof value === "string") return value === "" || value.trim() === "true";
-  return !(value instanceof Moment && value.isMissing);
+  return true;
 }
 
 function keys(value: Value): Value {

@@ -279,7 +279,6 @@ export const TABLE: readonly string[] = [
   'duration("1 day")',
   'duration("90 minutes")',
   "duration(5)",
-  'duration("-1h")',
   'date("x")',
   'date("2024-3-5")',
   'date("2024-03-15T10:20:30+02:00")',

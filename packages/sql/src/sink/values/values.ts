@@ -49,7 +49,7 @@ const LOCAL_TIMESTAMP = /^\d{4}-\d\d-\d\d[T ][\d:.]+$/;
 const STARTS_WITH_DATE = /^\s*[+-]?(?:\d{4,}-\d\d?-\d|\d{8}T)/i;
 const DATE_AND_CLOCK = /^[+-]?\d{4,}-\d\d-\d\d[T ]\d\d:[\d:.]/i;
 const AFTER_MIDNIGHT = /^[+-]?\d{4,}-\d\d-\d\d[T ](?=\d\d:)[0:.]*[1-9]/i;
-/** A time of day, perhaps a year, and then an offset or a zone name that does not mean UTC. */
+/** A time of day, perhaps a year, and then an offset or a zone name that does not mean UTC, as in `10:00 PM EST`. */
 const OTHER_ZONE =
   /(?:\d:\d\d(?:\.\d+)?|\dT\d{4,6}(?:\.\d+)?)(?: ?[AP]M)?(?: \d{4})?\s*(?:(?:UTC|GMT)?[+-][\d:]*[1-9]|(?!(?:[AP]M|Z|UTC?|GMT|Etc\/UTC|BC|AD)\b)[a-z])/i;
 

@@ -142,9 +142,9 @@ function checkFields(directives: readonly Directive[]): void {
     fields.add(field);
   }
 
-  const hasDay = fields.has("dayOfYear") || (fields.has("month") && fields.has("day"));
-  if (!fields.has("unix") && !(hasDay && fields.has("year")))
-    throw new InvalidValue("it lacks a day, a month or a year");
+  const required: readonly Field[] = fields.has("dayOfYear") ? ["year"] : ["day", "month", "year"];
+  const missing = fields.has("unix") ? undefined : required.find((field) => !fields.has(field));
+  if (missing) throw new InvalidValue(`it lacks a ${missing}`);
   if (fields.has("minute") && !fields.has("hour")) throw new InvalidValue("it has a minute, but no hour");
   if (!fields.has("half") && directives.some(({ name }) => name === "I" || name === "l"))
     throw new InvalidValue("it has an hour from 1 to 12, but no %p for AM or PM");

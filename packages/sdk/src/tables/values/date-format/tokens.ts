@@ -1,7 +1,7 @@
 // Splits a date format into literal text and the directives of strftime, as Rust's chrono has them.
 
 export interface Directive {
-  /** The part after `%` and the padding flag, such as `Y`, `:z` or `.3f`. */
+  /** The part after `%` and the padding flag, such as `Y`, `:z` or `.3f`. Empty for unknown letters. */
   readonly name: string;
   /** Replaces the default padding of a number. */
   readonly padding?: string | undefined;
@@ -93,19 +93,28 @@ function fromStrftime(format: string): Token[] {
 
 function fromLetters(format: string): Token[] {
   const matches = [...format.matchAll(LETTER_TOKEN)];
-  const hasHalfOfDay = matches.some(([text]) => LETTERS.get(text.toLowerCase()) === "%p");
-  let previous = "";
+  const texts = matches.map(([text]) => text);
+  // As in a spreadsheet, `hh` has 12 hours only beside AM or PM.
+  const hasHalfOfDay = texts.some((text) => LETTERS.get(text.toLowerCase()) === "%p");
 
   return matches.flatMap(([text, quoted, bracketed], index): Token[] => {
     if (!/^[a-z]/i.test(text) || text === "T") return [quoted ?? bracketed ?? text];
 
-    let directive = LETTERS.get(text.toLowerCase());
+    // `DDD` is a weekday in a spreadsheet, and the day of the year in Java.
+    let directive = text === "DDD" ? undefined : LETTERS.get(text.toLowerCase());
     if (directive === undefined) return [{ name: "", text }];
-    // As in a spreadsheet, `mm` is the minute after an hour or before a second, and `hh` has 12 hours beside AM or PM.
-    const isBeforeSecond = matches[index + 1]?.[0] === ":" && /^s/i.test(matches[index + 2]?.[0] ?? "");
-    if (/^h/i.test(previous) || isBeforeSecond) directive = directive.replace(/m$/, "M");
+    if (/^mm?$/i.test(text) && isMinute(texts, index)) directive = directive.replace("m", "M");
     if (hasHalfOfDay && text.startsWith("h")) directive = directive.replace("H", "I");
-    previous = text;
     return fromStrftime(directive).map((token) => (typeof token === "string" ? token : { ...token, text }));
   });
+}
+
+/** `MM` is the month and `mm` the minute, except in `HH:MM`, and in a date such as `dd.mm.yyyy` that has no other month. */
+function isMinute(texts: readonly string[], index: number): boolean {
+  const [before, after] = [texts.slice(0, index).join(""), texts.slice(index + 1).join("")];
+  if (/h[:.]?$/i.test(before) || /^:s/i.test(after)) return true;
+  if (texts[index]!.startsWith("M")) return false;
+
+  const hasOtherMonth = texts.some((text, other) => /^(?:M|mmm)/.test(text) || (other < index && text.startsWith("m")));
+  return hasOtherMonth || !texts.some((text) => /^[dy]/i.test(text));
 }

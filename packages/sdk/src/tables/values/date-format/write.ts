@@ -1,5 +1,6 @@
 import { type CalendarDate, dateOf, dayOfYear, isoWeekOf, pad, weekdayOf } from "../calendar.ts";
 import { type DateTime, formatOffset } from "../date-time.ts";
+import { InvalidValue } from "../temporal.ts";
 import { DAY_NAMES, type Directive, MONTH_NAMES, tokenize } from "./tokens.ts";
 
 /** @param zoneName Written for `%Z`, unless the offset is 0. Default: the offset. */
@@ -50,7 +51,9 @@ const WORDS: Readonly<Record<string, Part<string>>> = {
 
 /**
  * Compiles a format with the directives of strftime, such as `%d.%m.%Y`, or with letters, such as `DD.MM.YYYY`.
- * An unknown directive or letter is written as it stands.
+ * An unknown directive is written as it stands, as strftime does.
+ *
+ * @throws An `InvalidValue` for unknown letters.
  */
 export function compileDateWriter(format: string): DateWriter {
   const parts = tokenize(format).map((token) => (typeof token === "string" ? () => token : compilePart(token)));
@@ -63,6 +66,7 @@ export function compileDateWriter(format: string): DateWriter {
 }
 
 function compilePart({ name, padding, text }: Directive): Part<string> {
+  if (name === "") throw new InvalidValue(`it has the unknown letters ${text}; put words in brackets, as in [at]`);
   if (name.endsWith("f")) return compileFraction(name);
 
   const [read, width = 0, defaultPadding = "0"] = NUMBERS[name] ?? [];
