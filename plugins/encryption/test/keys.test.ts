@@ -112,7 +112,7 @@ describe("a key", () => {
   });
 
   it("in decrypt_keys is validated too", () => {
-    expect(problems({ key: KEY, decrypt_keys: { old: "zzz", older: "AAAA", fine: OTHER_KEY } })).toEqual([
+    expect(problems({ key: KEY, decrypt_keys: { old: "z!z", older: "AAAA", fine: OTHER_KEY } })).toEqual([
       "error MQB_INVALID_CONFIG encryption.decrypt_keys.old: invalid configuration for encryption: decrypt_keys.old is not base64 of 32 bytes",
       "error MQB_INVALID_CONFIG encryption.decrypt_keys.older: invalid configuration for encryption: decrypt_keys.older holds 3 bytes in base64; a key has 32 bytes",
     ]);
