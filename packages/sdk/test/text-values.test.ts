@@ -39,6 +39,14 @@ describe("readDateTime", () => {
     expect(readDateTime(text)).toBeUndefined();
   });
 
+  it("has every day of a cycle of the calendar", () => {
+    const differing = Array.from({ length: 146_097 }, (_, index) => index - 40_000).filter((days) => {
+      const iso = new Date(days * 86_400_000).toISOString().slice(0, 10);
+      return readDateTime(iso)?.days !== days || new DateTime(days, 0, "", undefined, false).toString() !== iso;
+    });
+    expect(differing).toEqual([]);
+  });
+
   it("agrees with Date over the years 1 to 9999", () => {
     for (let ms = Date.parse("0001-01-01T00:00:00Z"); ms < Date.UTC(10_000, 0); ms += 39_999_999_937) {
       const iso = new Date(ms).toISOString();

@@ -23,17 +23,32 @@ export function daysOf(year: number, month: number, day: number): number {
   const length = hasLeapDay ? 29 : (MONTH_DAYS[month - 1] ?? 0);
   if (!(day >= 1 && day <= length)) return Number.NaN;
 
-  const years = month > 2 ? year : year - 1;
-  const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / CYCLE_YEARS);
-  const daysSinceMarch = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
-  return years * 365 + leapDays + daysSinceMarch - DAYS_BEFORE_1970;
+  return daysBeforeYear(month > 2 ? year : year - 1) + daysBeforeMonth((month + 9) % 12) + day - 1 - DAYS_BEFORE_1970;
 }
 
 /** The inverse of `daysOf`. */
 export function dateOf(days: number): CalendarDate {
-  const cycles = Math.floor(days / CYCLE_DAYS);
-  const date = new Date((days - cycles * CYCLE_DAYS) * DAY_MS);
-  return { year: date.getUTCFullYear() + cycles * CYCLE_YEARS, month: date.getUTCMonth() + 1, day: date.getUTCDate() };
+  const cycles = Math.floor((days + DAYS_BEFORE_1970) / CYCLE_DAYS);
+  const ofCycle = days + DAYS_BEFORE_1970 - cycles * CYCLE_DAYS;
+  // Dividing by the mean length of a year gives the right year, or the one before it.
+  let years = Math.floor(ofCycle / (CYCLE_DAYS / CYCLE_YEARS));
+  if (daysBeforeYear(years + 1) <= ofCycle) years += 1;
+
+  const sinceMarch = ofCycle - daysBeforeYear(years);
+  const months = Math.floor((5 * sinceMarch + 2) / 153);
+  const month = ((months + 2) % 12) + 1;
+  const year = cycles * CYCLE_YEARS + years + (month > 2 ? 0 : 1);
+  return { year, month, day: sinceMarch - daysBeforeMonth(months) + 1 };
+}
+
+/** The days of this many years that start in March. */
+function daysBeforeYear(years: number): number {
+  return years * 365 + Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / CYCLE_YEARS);
+}
+
+/** The days of this many months from March. Their lengths repeat after five months, which have 153 days. */
+function daysBeforeMonth(months: number): number {
+  return Math.floor((153 * months + 2) / 5);
 }
 
 /** Monday is 1, and Sunday 7. */

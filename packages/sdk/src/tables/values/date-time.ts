@@ -67,10 +67,14 @@ export class DateTime {
     const { year, month, day } = dateOf(this.days);
     const sign = year < 0 ? "-" : "+";
     const date = `${year < 0 || year > 9999 ? sign : ""}${pad(Math.abs(year), 4)}-${pad(month, 2)}-${pad(day, 2)}`;
-    const zone = this.offset === undefined ? "" : formatOffset(this.offset).replace(/^\+00:00$/, "Z");
+    const zone = this.offset === undefined ? "" : formatZone(this.offset);
     if (!this.hasTime) return date + zone;
     return `${date}T${formatClock(this.seconds)}${this.fraction && "."}${this.fraction}${zone}`;
   }
+}
+
+function formatZone(offset: number): string {
+  return offset === 0 ? "Z" : formatOffset(offset);
 }
 
 function formatClock(seconds: number): string {

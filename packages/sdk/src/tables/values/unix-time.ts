@@ -1,5 +1,5 @@
 import { isJsonObject, JsonNumber, type JsonValue } from "@mqb/json";
-import { DAY_SECONDS, daysOf } from "./calendar.ts";
+import { DAY_SECONDS, daysOf, pad } from "./calendar.ts";
 import { DateTime, readDateTime } from "./date-time.ts";
 
 export type UnixTimeUnit = "s" | "ms" | "us" | "ns";
@@ -7,6 +7,7 @@ export type UnixTimeUnit = "s" | "ms" | "us" | "ns";
 const FRACTION_DIGITS: Readonly<Record<UnixTimeUnit, number>> = { s: 0, ms: 3, us: 6, ns: 9 };
 /** The limits keep a sender from causing long computations. */
 const NUMBER = /^([+-]?)(\d{1,24})(?:\.(\d{1,40}))?(?:e([+-]?\d\d?))?$/i;
+const SHORT_INTEGER = /^\d{1,15}$/;
 const FIRST_SECOND = daysOf(1, 1, 1) * DAY_SECONDS;
 const END_SECOND = daysOf(10_000, 1, 1) * DAY_SECONDS;
 /** A date or a timestamp of the years 1900 to 2099 without separators. As a Unix time, it would be in 1970 or after 2500. */
@@ -28,6 +29,12 @@ export function unixTimeUnit(count: number): UnixTimeUnit {
  * @example readUnixTime("1767312000123")?.toString() // "2026-01-02T00:00:00.123Z"
  */
 export function readUnixTime(text: string, unit: UnixTimeUnit = unixTimeUnit(Number(text))): DateTime | undefined {
+  // Whole seconds and milliseconds are the usual case, and exact as a double.
+  if (SHORT_INTEGER.test(text) && (unit === "s" || unit === "ms")) {
+    const [count, perSecond] = [Number(text), unit === "s" ? 1 : 1000];
+    return unixTime(Math.floor(count / perSecond), count % perSecond === 0 ? "" : pad(count % perSecond, 3));
+  }
+
   const [, sign, whole, decimals = "", exponent = 0] = NUMBER.exec(text) ?? [];
   if (whole === undefined) return undefined;
 
@@ -43,6 +50,10 @@ export function readUnixTime(text: string, unit: UnixTimeUnit = unixTimeUnit(Num
     seconds = fraction === "" ? 0 - seconds : -seconds - 1;
     fraction &&= `${10n ** BigInt(fraction.length) - BigInt(fraction)}`.padStart(fraction.length, "0");
   }
+  return unixTime(seconds, fraction);
+}
+
+function unixTime(seconds: number, fraction: string): DateTime | undefined {
   return seconds >= FIRST_SECOND && seconds < END_SECOND ? new DateTime(0, seconds, fraction, 0) : undefined;
 }
 
