@@ -21,6 +21,9 @@ export function isTextual(node: Node): boolean {
 export function lenientBinary({ operator, left, right }: Extract<Node, { type: "binary" }>, a: Code, b: Code): Code {
   if (operator === "or") return (frame) => eitherOf(a, b, frame);
   const asNumbers = COMPARISONS.has(operator) && [left, right].some(isNumericLiteral);
+  const equality = operator === "==" || operator === "!=" ? timeEquality(left, right, a, b) : undefined;
+  if (equality) return operator === "==" ? equality : (frame) => !equality(frame);
+
   const readsTimes = "<>".includes(operator[0]!);
   const compute = withOperandErrors(lenientOperator(operator), { operator, left, right, asNumbers, readsTimes });
   const [leftTime, rightTime] = readsTimes ? [literalTime(left), literalTime(right)] : [];
@@ -29,6 +32,13 @@ export function lenientBinary({ operator, left, right }: Extract<Node, { type: "
     if (isList(other)) frame.step(other.length);
     return compute(one, other);
   };
+}
+
+/** Compares the other operand with a literal time, if there is one. A value that is no time differs from it. */
+function timeEquality(left: Node, right: Node, a: Code, b: Code): ((frame: Frame) => boolean) | undefined {
+  const rightTime = literalTime(right);
+  const [time, other] = rightTime ? [rightTime, a] : [literalTime(left), b];
+  return time && ((frame) => readMoment(other(frame))?.compare(time) === 0);
 }
 
 /** Reads a literal such as `'2026-01-01'` once, instead of for each message. */

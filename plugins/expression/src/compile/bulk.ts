@@ -5,6 +5,7 @@ import { equalsQuoted } from "../message-source.ts";
 import { negate } from "../number/arithmetic.ts";
 import { readNumberText } from "../number/text.ts";
 import type { Node } from "../syntax/tree.ts";
+import { compileLayoutTest, type LayoutTest } from "./time-layout.ts";
 
 /**
  * The result of a test for one message. `notScalar`: a field that it reads is not a scalar; `unknown`: evaluate the
@@ -36,8 +37,6 @@ const COMPARISON_RESULTS: Readonly<Record<string, readonly [number, number, numb
   ">": [0, 0, 1],
   ">=": [0, 1, 1],
 };
-const PLAIN_DATE = /^\d{4}-\d\d-\d\d$/;
-const HYPHEN = 0x2d;
 /** The equivalent operator for swapped operands. */
 const SWAPPED: Readonly<Record<string, string>> = { "<": ">", "<=": ">=", ">": "<", ">=": "<=" };
 
@@ -57,13 +56,17 @@ export function bulkTest(node: Node, resolver: SlotResolver): BulkTest | undefin
       operator === "and" ? TestResult.yes : TestResult.no,
     );
   const constants = [left, right, ...(right.type === "list" ? right.items : [])];
-  const values = constants.flatMap((one) =>
-    one.type === "literal" && !resolver.isText(String(one.value)) ? [String(one.value)] : [],
+  const layouts = constants.flatMap((one) =>
+    one.type === "literal" && !resolver.isText(String(one.value)) ? [compileLayoutTest(String(one.value))] : [],
   );
-  if (!values.every((value) => PLAIN_DATE.test(value))) return undefined;
+  if (!layouts.every((layout) => layout !== undefined)) return undefined;
 
   const test = comparisonTest(node, resolver);
-  return test && values.length > 0 ? onlyForDates(test, resolver.slotOf(left) ?? resolver.slotOf(right)!) : test;
+  if (!test) return undefined;
+  return layouts.reduce(
+    (inner, layout) => onlyForLayout(inner, layout, resolver.slotOf(left) ?? resolver.slotOf(right)!),
+    test,
+  );
 }
 
 function comparisonTest(node: Binary, resolver: SlotResolver): BulkTest | undefined {
@@ -73,8 +76,8 @@ function comparisonTest(node: Binary, resolver: SlotResolver): BulkTest | undefi
   return stringTest(operator, left, right, resolver) ?? numberTest(node, resolver);
 }
 
-/** Bytes decide whether a field equals a date only if it is spelled as a date. Another value may be that day's midnight. */
-function onlyForDates(test: BulkTest, slot: number): BulkTest {
+/** Bytes decide whether a field equals a time only if it is spelled alike. Another spelling may be the same instant. */
+function onlyForLayout(test: BulkTest, hasLayout: LayoutTest, slot: number): BulkTest {
   return (located, batch, testResults) => {
     test(located, batch, testResults);
     const { kinds, starts, ends, width } = located;
@@ -82,9 +85,7 @@ function onlyForDates(test: BulkTest, slot: number): BulkTest {
     for (let i = 0, at = slot; i < length; i++, at += width) {
       if (kinds[at]! < FieldKind.number) continue;
       const bytes = slab ? slab.bytes : batch.payload(i);
-      const start = starts[at]!;
-      const isDate = ends[at]! - start === '"YYYY-MM-DD"'.length && bytes[start + '"YYYY-MM'.length] === HYPHEN;
-      if (!isDate) testResults[i] = TestResult.unknown;
+      if (!hasLayout(bytes, starts[at]!, ends[at]!)) testResults[i] = TestResult.unknown;
     }
   };
 }

@@ -11,13 +11,7 @@ const TRUTHS: ReadonlyMap<Value, boolean> = new Map<Value, boolean>([
   ...[1, "1", "t", "\u0001"].map((value) => [value, true] as const),
   ...[0, "0", "f", "\u0000"].map((value) => [value, false] as const),
 ]);
-/** The values of a boolean and of MySQL's `BIT(1)`, which equal 1 and 0. */
-const BITS: ReadonlyMap<Value, number> = new Map<Value, number>([
-  [true, 1],
-  ["\u0001", 1],
-  [false, 0],
-  ["\u0000", 0],
-]);
+const SHORTEST_TIME = "2026-1-1".length;
 const MISSING = new Moment(Number.NaN);
 
 /** Converts a numeric string to a number and returns other values unchanged. */
@@ -46,11 +40,21 @@ function asMoment(value: Value): Moment | undefined {
 
 /** Two strings are compared as they are, so that "007" differs from "7", unless one is a timestamp. */
 function equals(left: Value, right: Value): boolean {
+  if (typeof left === "string" && typeof right === "string") return left === right || isSameTime(left, right);
   if (left instanceof Moment) return equalsMoment(left, right);
   if (right instanceof Moment) return equalsMoment(right, left);
-  if (isEqual(BITS.get(left) ?? left, BITS.get(right) ?? right)) return true;
-  if (isTime(right) || isTime(left)) return readMoment(left)?.compare(readMoment(right) ?? MISSING) === 0;
+  if (isEqual(asBit(left), asBit(right)) || isSameTime(left, right)) return true;
   return typeof left !== typeof right && isEqual(asBoolean(asNumber(left)), asBoolean(asNumber(right)));
+}
+
+function isSameTime(left: Value, right: Value): boolean {
+  return (isTime(right) || isTime(left)) && readMoment(left)?.compare(readMoment(right) ?? MISSING) === 0;
+}
+
+/** A boolean and MySQL's `BIT(1)` equal 1 or 0. */
+function asBit(value: Value): Value {
+  if (value === true || value === "\u0001") return 1;
+  return value === false || value === "\u0000" ? 0 : value;
 }
 
 function equalsMoment(moment: Moment, other: Value): boolean {
@@ -92,7 +96,8 @@ function asMoments(left: Value, right: Value): [Moment, Moment] | undefined {
 
 /** Whether a value can only be a time. A number may be one too. */
 export function isTime(value: Value): boolean {
-  return value instanceof Moment || (typeof value === "string" && readDateTime(value) !== undefined);
+  if (typeof value !== "string") return value instanceof Moment;
+  return value.length >= SHORTEST_TIME && readDateTime(value) !== undefined;
 }
 
 function asTimesOfDay(left: Value, right: Value): [number, number] | undefined {
