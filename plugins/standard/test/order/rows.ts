@@ -40,6 +40,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   metrics: { config: {} },
   otel: { config: {} },
   pack: { config: {} },
+  parse: { config: "json" },
   random_panic: { config: {} },
   retry: { config: {} },
   split: { config: { path: "items", keep_parent: true } },
@@ -52,7 +53,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
 /** Middlewares without a row, because the test message passes them only with a server, in another format or in a drain. */
 export const NEEDS_SERVER = ["debezium", "last", "schema_registry"];
 
-const NEEDS_ORIGINAL_JSON = ["edit", "flatten", "split"];
+const NEEDS_ORIGINAL_JSON = ["edit", "flatten", "parse", "split"];
 const REPLACES_PAYLOAD = ["compression", "encryption", "lookup", "pack", "transform", "unpack", "weak_join"];
 
 /** Whether the test message passes both middlewares in either order. */
