@@ -21,8 +21,7 @@ export class Peer implements Monitored {
   private readonly onTimeout: (() => void) | undefined;
   private bufferIsFull = false;
   private repliesAreQueued = false;
-  /** Counted only for a peer that has replied to a ping before. */
-  private unansweredPings: number | undefined;
+  private unansweredPings = 0;
   private bytesRead = 0;
 
   constructor(socket: WebSocket, stream: Duplex, heartbeat: Heartbeat, onTimeout?: () => void) {
@@ -30,7 +29,6 @@ export class Peer implements Monitored {
     this.stream = stream;
     this.onTimeout = onTimeout;
     for (const event of ["ping", "pong", "message"]) socket.on(event, () => (this.active = true));
-    socket.once("pong", () => (this.unansweredPings = 0));
     // `ws` reports a protocol error to the peer in its close code.
     socket.on("error", () => {});
     socket.on("close", () => heartbeat.remove(this));
@@ -76,7 +74,7 @@ export class Peer implements Monitored {
     const { bytesRead = 0, writableLength } = this.stream as Partial<Socket> & Duplex;
     const isExcused = bytesRead > this.bytesRead || writableLength > 0 || this.paused;
     this.bytesRead = bytesRead;
-    if (this.unansweredPings !== undefined) this.unansweredPings = isExcused ? 0 : this.unansweredPings + 1;
+    this.unansweredPings = isExcused ? 0 : this.unansweredPings + 1;
     if (this.unansweredPings === MAX_UNANSWERED_PINGS) this.timedOut();
     else this.socket.ping();
   }

@@ -25,8 +25,6 @@ export const sink = batchSink<WebSocketSettings, Peer, Outgoing>({
     });
     // The sink must read to receive pongs and the close frame.
     server.setPaused(false);
-    // Reveals whether the server replies to pings at all.
-    socket.ping();
     return {
       limits: { bytes: MAX_WRITE_BYTES },
       toRecord(batch, index) {

@@ -127,20 +127,31 @@ describe("a dead peer", () => {
     await publisher.close();
   });
 
-  it("is not assumed while the server reads, even without pongs", async () => {
+  it("is detected by a busy output that has never received a pong", async () => {
     const clock = new FakeClock();
-    await using hub = await TestServer.start({ autoPong: false });
-    const publisher = await openOutput(
-      { url: hub.url, ping_interval_ms: 1000 },
-      fakeContext({ clock: clock as Clock }),
-    );
-    for (let interval = 0; interval < 5; interval++) {
-      await publisher.send(batchOf([new Message(`${interval}`)]), never());
+    await using hub = await TestServer.start();
+    await using proxy = await FaultProxy.to({ host: "127.0.0.1", port: hub.port });
+    const url = `ws://127.0.0.1:${proxy.address.port}`;
+    const publisher = await openOutput({ url, ping_interval_ms: 1000 }, fakeContext({ clock: clock as Clock }));
+    proxy.abandon();
+    for (let interval = 0; interval < 3; interval++) {
+      expect(await sendError(publisher)).toBeUndefined();
       await clock.advance(1000);
     }
-    expect(publisher.status!().healthy).toBe(true);
-    await clock.advance(2000);
-    await eventually(() => !publisher.status!().healthy, "the end of the connection");
+    expect(await sendError(publisher)).toMatchObject({
+      code: "MQB_CONNECTION_LOST",
+      message: expect.stringContaining("does not respond to pings"),
+    });
+    await publisher.close();
+  });
+
+  it("is not assumed of a server without pongs if pings are disabled", async () => {
+    const clock = new FakeClock();
+    await using hub = await TestServer.start({ autoPong: false });
+    const publisher = await openOutput({ url: hub.url, ping_interval_ms: 0 }, fakeContext({ clock: clock as Clock }));
+    await clock.advance(3_600_000);
+    expect(await sendError(publisher)).toBeUndefined();
+    expect(await (await hub.first()).texts(1)).toEqual(["x"]);
     await publisher.close();
   });
 

@@ -66,9 +66,7 @@ describe("recorded mq-bridge runs", () => {
     const recorded = (await read("353-ws-out", "expected.handshake.txt")).toString().trim();
     // Unlike mq-bridge, the output offers a link, which this server ignores.
     expect(headLines(masked)).toEqual(headLines(`${recorded}\nmqb-link: 1`));
-    const [ping, ...frames] = framesOf(received.bytes().subarray(head.length + 4));
-    // Unlike mq-bridge, the output starts with a ping.
-    expect(ping).toBe("89 b''");
+    const frames = framesOf(received.bytes().subarray(head.length + 4));
     expect(frames).toEqual((await read("353-ws-out", "expected.frames.txt")).toString().trim().split("\n"));
   });
 });
