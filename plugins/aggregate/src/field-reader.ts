@@ -10,7 +10,7 @@ import {
   writeJson,
 } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
-import { type DateTime, readAnyTime, readExtendedJsonDate, readUnixTime } from "@mqb/sdk/tables";
+import { type DateTime, readAnyTime, readExtendedJsonDate } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import { type Exact, readExact } from "./number/exact.ts";
 
@@ -115,7 +115,7 @@ export class FieldReader {
   #time(slot: number): DateTime | undefined {
     switch (this.kind(slot)) {
       case FieldKind.number:
-        return readUnixTime(this.#fields.literal(slot));
+        return readAnyTime(this.#fields.literal(slot));
       case FieldKind.string:
         return readAnyTime(this.#fields.string(slot));
       case FieldKind.object:

@@ -6,7 +6,7 @@ import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results }
 
 const T = 1_700_000_000;
 
-function readTime(value: string | object): number | undefined {
+function readTime(value: string | number | object): number | undefined {
   const paths = new Paths();
   const slot = paths.slot(["t"]);
   const reader = new FieldReader(paths);
@@ -19,7 +19,8 @@ describe("times of messages", () => {
   it.each([
     ["1700000000", T],
     ["1700000000000", T],
-    ["99999999999", 99_999_999_999],
+    ["9999999999", 9_999_999_999],
+    [20231114, Date.UTC(2023, 10, 14) / 1000],
     ["100000000001", 100_000_000.001],
     ["1700000000.25", T + 0.25],
     ["1700000000000000", T],
@@ -41,6 +42,10 @@ describe("times of messages", () => {
     ["0001-01-01T00:00:00Z", Date.parse("0001-01-01T00:00:00Z") / 1000],
   ])("%s", (text, seconds) => {
     expect(readTime(text)).toBe(seconds);
+  });
+
+  it.each([63_072_000_000, "99999999999", -63_072_000_000, 202_311_142_213])("%j has two likely meanings", (value) => {
+    expect(readTime(value)).toBeUndefined();
   });
 
   it.each(["", "x", "2023-02-29T00:00:00Z", "2023-13-01T00:00:00Z", "2023-11-14T24:00:00Z", "1e999"])(

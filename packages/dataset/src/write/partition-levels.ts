@@ -138,8 +138,9 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
   const checkedTime = (text: string): number => {
     const time = readEventTime(text);
     if (time) return time.epochMilliseconds;
-    const reason = `the partition_time ${source} is not an ISO 8601 time or a Unix time of the years 1 to 9999`;
-    throw errors.REJECTED({ target: context.target, reason });
+    const reason = `the partition_time ${source} is not an ISO 8601 time of the years 1 to 9999, or a Unix time whose size tells its unit`;
+    const hint = "convert it in an edit step, with epoch or parseDate";
+    throw errors.REJECTED({ target: context.target, reason }, { hint });
   };
   return {
     forBatch(batch) {

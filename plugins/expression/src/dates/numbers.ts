@@ -1,21 +1,15 @@
 // Decides which time a number means, whether a payload has it as a number or as text.
-import { type DateTime, readAnyTime, readDateTime } from "@mqb/sdk/tables";
+import { type DateTime, readAnyTime } from "@mqb/sdk/tables";
 
-/** 1973 to 2286. Outside these years, the size of a Unix time does not tell its unit: 63072000000 is 1972 or 3968. */
-const PLAUSIBLE_MS = { from: 1e11, to: 1e13 };
+/** A number that would be a time before 1973 is more likely a count. */
+const YEAR_1973_MS = 1e11;
 const YEAR_10000_MS = 253_402_300_800_000;
 const DATE_DIGITS = /^(?:19|20)\d{6}(?:\d{6})?$/;
-const MINUTE_DIGITS = /^((?:19|20)\d{6})(\d{4})$/;
 
 /** Reads a number without a known unit: the digits of a date, or a Unix time whose size leaves no doubt. */
 export function readNumericTime(text: string): DateTime | undefined {
   const time = readAnyTime(text);
-  if (time?.offset === undefined) return time;
-
-  // 202602011200 is a minute of 2026, or Unix milliseconds in 1976.
-  const [, date, minute] = MINUTE_DIGITS.exec(text) ?? [];
-  if (date !== undefined && readDateTime(`${date}T${minute}00`)) return undefined;
-  return time.epochMilliseconds >= PLAUSIBLE_MS.from && time.epochMilliseconds < PLAUSIBLE_MS.to ? time : undefined;
+  return time?.offset === undefined || time.epochMilliseconds >= YEAR_1973_MS ? time : undefined;
 }
 
 /**

@@ -12,6 +12,9 @@ const FIRST_SECOND = daysOf(1, 1, 1) * DAY_SECONDS;
 const END_SECOND = daysOf(10_000, 1, 1) * DAY_SECONDS;
 /** A date or a timestamp of the years 1900 to 2099 without separators. As a Unix time, it would be in 1970 or after 2500. */
 const DIGITS_OF_DATE = /^((?:19|20)\d{6})(?:(\d{6})(Z|[+-][\d:]+)?)?$/;
+const DIGITS_OF_MINUTE = /^((?:19|20)\d{6})(\d{4})$/;
+/** The distance from 1970 to 2286. Beyond it, a smaller unit is as likely: 63072000000 is 3968 in seconds, and 1972 in milliseconds. */
+const PLAUSIBLE_MS = 1e13;
 
 /** Returns the unit of a Unix time by its size: the one that puts it between 1973 and 5138, or seconds for a smaller number. */
 export function unixTimeUnit(count: number): UnixTimeUnit {
@@ -59,13 +62,22 @@ function unixTime(seconds: number, fraction: string): DateTime | undefined {
 
 /**
  * Reads a time whose form is not declared: a date or a timestamp, its digits alone as in `20260201`, or a Unix time in any unit.
- * @returns `undefined` for any other text.
+ * @returns `undefined` for any other text, and for a number with two likely meanings.
  */
 export function readAnyTime(text: string): DateTime | undefined {
   const trimmed = text.trim();
   const [, date, time = "000000", zone = ""] = DIGITS_OF_DATE.exec(trimmed) ?? [];
   if (date !== undefined) return readDateTime(`${date}T${time}${zone}`);
-  return readDateTime(trimmed) ?? readUnixTime(trimmed);
+  return readDateTime(trimmed) ?? readUnambiguousUnixTime(trimmed);
+}
+
+function readUnambiguousUnixTime(text: string): DateTime | undefined {
+  // 202602011200 is a minute of 2026, or Unix milliseconds in 1976.
+  const [, date, minute] = DIGITS_OF_MINUTE.exec(text) ?? [];
+  if (date !== undefined && readDateTime(`${date}T${minute}00`)) return undefined;
+
+  const time = readUnixTime(text);
+  return time && Math.abs(time.epochMilliseconds) < PLAUSIBLE_MS ? time : undefined;
 }
 
 /** Reads MongoDB's `{"$date": …}`, which has ISO 8601 or Unix milliseconds, alone or in `{"$numberLong": …}`. */
