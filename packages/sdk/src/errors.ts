@@ -89,6 +89,11 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
     message: (p) => `${p.subject} names "${p.name}", but the first line of ${p.file} has no column of the other files`,
     hint: "make the header the first line of that file, or move the file out of the folder",
   }),
+  NOT_NUMERIC: errorRow<{ subject: string; name: string }>({
+    kind: "config",
+    message: (p) => `${p.subject} uses "${p.name}" as a number, but that BIT column arrives as one character per byte`,
+    hint: (p) => `read it as a number, with ${p.name} + 0 in select_query or in a generated column`,
+  }),
   NOT_HIDDEN: errorRow<{ problem: string }>({
     kind: "config",
     message: (p) => p.problem,

@@ -138,7 +138,7 @@ test("lists what it reads, and which of that may be absent", () => {
   expect(references).toEqual([
     { name: "order.state", paths: [["order", "state"]], isOptional: false },
     { name: "note", paths: [["note"]], isOptional: true },
-    { name: "n", paths: [["n"]], isOptional: true },
+    { name: "n", paths: [["n"]], isOptional: true, isNumeric: true },
     { name: "meta.kind", paths: [], key: "kind", isOptional: false },
   ]);
 });

@@ -22,6 +22,8 @@ export interface FieldReference {
   readonly newName?: string | undefined;
   /** It has a default or is compared with null, so it may be absent from all messages. */
   readonly isOptional?: boolean;
+  /** An expression compares or combines it with a number. */
+  readonly isNumeric?: boolean;
   /** A wrong name would expose or lose data, so a copy requires it in the first batch. */
   readonly isUrgent?: boolean;
 }

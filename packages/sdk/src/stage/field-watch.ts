@@ -12,6 +12,7 @@ import {
 import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
 import { CHANGE_METADATA } from "../tables/changes/change-event.ts";
 import { fieldErrors } from "../errors.ts";
+import { findBitColumn } from "./bit-columns.ts";
 import { findDeviatingFile } from "./file-headers.ts";
 import { HiddenColumns, type MissingColumn } from "../tables/changes/hidden-columns.ts";
 import { routeKey } from "../state/route-key.ts";
@@ -107,6 +108,9 @@ export class FieldWatch {
     watch.followsFiles = checksAll && context.drain === undefined && originKeys?.includes(FILE_PATH) === true;
     fieldChecks?.atStart.add(async () => {
       const tables = await context.tables.describeInput();
+      const bits = findBitColumn(tables, references);
+      if (bits !== undefined) return fieldErrors.NOT_NUMERIC({ subject, name: bits });
+
       // A mirror begins with the tables as they are now, and replaces each of them long before the route ends.
       if (checksAll && mirrors) {
         watch.mirroredFields = new Map(tables.map((table) => [table.name, fieldsOf(table)]));

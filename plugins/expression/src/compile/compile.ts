@@ -236,6 +236,8 @@ class Compiler {
     const { operator, left, right } = node;
     const optional = optionalOperand(node);
     if (optional) this.compilation.fields.optional.add(nameOf(optional));
+    const numeric = numericOperand(node);
+    if (numeric) this.compilation.fields.numeric.add(nameOf(numeric));
     if (operator === "==" || operator === "!=") {
       const test = this.stringTest(left, right) ?? this.stringTest(right, left);
       if (test) return operator === "==" ? test : (frame) => !test(frame);
@@ -423,6 +425,17 @@ function takesBooleans({ operator, left, right }: Extract<Node, { type: "binary"
 function optionalOperand({ operator, left, right, at }: Extract<Node, { type: "binary" }>): Chain | undefined {
   const isOptional = operator === "??" ? right.at !== at : right.type === "literal" && right.value === null;
   return isOptional ? chainOf(left) : undefined;
+}
+
+/** The field that is compared or combined with a written number. */
+function numericOperand({ left, right }: Extract<Node, { type: "binary" }>): Chain | undefined {
+  if (hasNumber(right)) return chainOf(left);
+  return hasNumber(left) ? chainOf(right) : undefined;
+}
+
+function hasNumber(node: Node): boolean {
+  if (node.type === "list") return node.items.some(hasNumber);
+  return node.type === "interval" ? hasNumber(node.from) : node.type === "number";
 }
 
 function nameOf({ name, path }: Chain): string {

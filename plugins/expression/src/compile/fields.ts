@@ -11,11 +11,17 @@ export class Fields {
   readonly references = new Map<string, FieldReference>();
   /** The names that have a default or are compared with null. */
   readonly optional = new Set<string>();
+  /** The names that are compared or combined with a number. */
+  readonly numeric = new Set<string>();
   /** Whether `$root`, the entire payload, is read. */
   readsRoot = false;
 
   get referenced(): FieldReference[] {
-    return Array.from(this.references.values(), (one) => ({ ...one, isOptional: this.optional.has(one.name) }));
+    return Array.from(this.references.values(), (one) => ({
+      ...one,
+      isOptional: this.optional.has(one.name),
+      ...(this.numeric.has(one.name) && { isNumeric: true }),
+    }));
   }
 
   /** Whether the expression can be evaluated without a JSON object, because each field has metadata as its fallback. */
