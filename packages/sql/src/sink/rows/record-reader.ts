@@ -248,7 +248,10 @@ export class RecordReader {
       rounded: ({ name, coercion }, isUnexpected) => {
         if (types?.isLenient) return warnings.rounded(name, batch, index);
         if (types?.rejectsRounding && coercion?.type === "time")
-          throw errors.INEXACT({ column: name, reason: `it has more than ${coercion.scale} fractional digits` });
+          throw errors.INEXACT(
+            { column: name, reason: `it has more than ${coercion.scale} fractional digits` },
+            { hint: "give the column more digits, as in DATETIME(6) or timestamp(6), or round the value in a step" },
+          );
         if (types?.rejectsAllRounding || (types?.isStrict && (isUnexpected || types.described.has(this.field))))
           throw tooManyDigits(name);
         warnings.rounded(name, batch, index);
