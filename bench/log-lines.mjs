@@ -14,7 +14,7 @@ const AGENTS = [
 const ESCAPED_AGENT = String.raw`Scanner \x22M\xC3\xBCller\x22/1.0`;
 const HANDSHAKE = String.raw`\x16\x03\x01\x00\xEE\x01\x00\x00\xEA\x03\x03`;
 const APPS = ["sshd", "CRON", "systemd", "postfix/smtpd"];
-const TEXTS = ["Accepted publickey for deploy", "Started Session of user root.", 'cannot open "état.db"', "done"];
+const MESSAGES = ["Accepted publickey for deploy", "Started Session of user root.", 'cannot open "état.db"', "done"];
 
 /**
  * Endless requests, about five a second, each as a line of every format. One client in eight has IPv6, one user agent in
@@ -41,13 +41,13 @@ export function* logLines(seed) {
         return `${client} - ${user} [${day}/${month}/${year}:${clock} +0100] "${request}" ${status} ${next() % 200_000} "${pick(REFERERS)}" "${agent}"`;
       },
       syslog() {
-        const [app, pid, text] = [pick(APPS), next() % 32_768, `${pick(TEXTS)} from ${client}`];
+        const [app, pid, text] = [pick(APPS), next() % 32_768, `${pick(MESSAGES)} from ${client}`];
         return next() % 2 === 0
           ? `${month} ${day.replace(/^0/, " ")} ${clock} web1 ${app}[${pid}]: ${text}`
           : `<${next() % 192}>1 ${time.toISOString()} web1 ${app} ${pid} - [origin ip="${client}"] ${text}`;
       },
       logfmt: () =>
-        `time=${time.toISOString()} level=info msg=${JSON.stringify(pick(TEXTS))} method=${method} path="${path}" status=${status} seconds=${(next() % 5000) / 1000} client=${client}`,
+        `time=${time.toISOString()} level=info msg=${JSON.stringify(pick(MESSAGES))} method=${method} path="${path}" status=${status} seconds=${(next() % 5000) / 1000} client=${client}`,
     };
   }
 }

@@ -93,9 +93,9 @@ function fromStrftime(format: string): Token[] {
 
 function fromLetters(format: string): Token[] {
   const matches = [...format.matchAll(LETTER_TOKEN)];
-  const texts = matches.map(([text]) => text);
+  const spellings = matches.map(([text]) => text);
   // As in a spreadsheet, `hh` has 12 hours only beside AM or PM.
-  const hasHalfOfDay = texts.some((text) => LETTERS.get(text.toLowerCase()) === "%p");
+  const hasHalfOfDay = spellings.some((text) => LETTERS.get(text.toLowerCase()) === "%p");
 
   return matches.flatMap(([text, quoted, bracketed], index): Token[] => {
     if (!/^[a-z]/i.test(text) || text === "T") return [quoted ?? bracketed ?? text];
@@ -103,18 +103,20 @@ function fromLetters(format: string): Token[] {
     // `DDD` is a weekday in a spreadsheet, and the day of the year in Java.
     let directive = text === "DDD" ? undefined : LETTERS.get(text.toLowerCase());
     if (directive === undefined) return [{ name: "", text }];
-    if (/^mm?$/i.test(text) && isMinute(texts, index)) directive = directive.replace("m", "M");
+    if (/^mm?$/i.test(text) && isMinute(spellings, index)) directive = directive.replace("m", "M");
     if (hasHalfOfDay && text.startsWith("h")) directive = directive.replace("H", "I");
     return fromStrftime(directive).map((token) => (typeof token === "string" ? token : { ...token, text }));
   });
 }
 
 /** `MM` is the month and `mm` the minute, except in `HH:MM`, and in a date such as `dd.mm.yyyy` that has no other month. */
-function isMinute(texts: readonly string[], index: number): boolean {
-  const [before, after] = [texts.slice(0, index).join(""), texts.slice(index + 1).join("")];
+function isMinute(spellings: readonly string[], index: number): boolean {
+  const [before, after] = [spellings.slice(0, index).join(""), spellings.slice(index + 1).join("")];
   if (/h[:.]?$/i.test(before) || /^:s/i.test(after)) return true;
-  if (texts[index]!.startsWith("M")) return false;
+  if (spellings[index]!.startsWith("M")) return false;
 
-  const hasOtherMonth = texts.some((text, other) => /^(?:M|mmm)/.test(text) || (other < index && text.startsWith("m")));
-  return hasOtherMonth || !texts.some((text) => /^[dy]/i.test(text));
+  const hasOtherMonth = spellings.some(
+    (text, other) => /^(?:M|mmm)/.test(text) || (other < index && text.startsWith("m")),
+  );
+  return hasOtherMonth || !spellings.some((text) => /^[dy]/i.test(text));
 }
