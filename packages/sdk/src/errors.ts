@@ -92,7 +92,7 @@ export const fieldErrors = defineErrors("MQB_FIELD", {
   NOT_NUMERIC: errorRow<{ subject: string; name: string }>({
     kind: "config",
     message: (p) => `${p.subject} uses "${p.name}" as a number, but that BIT column arrives as one character per byte`,
-    hint: (p) => `read it as a number, with ${p.name} + 0 in select_query or in a generated column`,
+    hint: (p) => `select ${p.name} + 0 AS ${p.name} with the option query, or use a generated column with that value`,
   }),
   NOT_HIDDEN: errorRow<{ problem: string }>({
     kind: "config",

@@ -188,7 +188,7 @@ export class Aggregator {
     const start = results.length;
     batchResults.to[at] = 0;
     if (time === undefined) {
-      this.reason = `the field ${reader.name(timeSlot)} is missing or not a time; if it is a Unix time, name its unit with epoch in an earlier edit step`;
+      this.reason = `the field ${reader.name(timeSlot)} is missing or not a time; convert it in an edit step, with epoch or parseDate`;
       return false;
     }
     if (!this.hasValidParents(e)) return false;

@@ -162,8 +162,8 @@ describe("aggregates over time", () => {
     const rows = [row(0), '{"k":1,"v":1}', row('"soon"'), row(1)];
     expect(await aggregateAll({ ...timed, fields: { n: "count" } }, rows)).toEqual([
       '{"k":1,"t":0,"v":1,"a":{"n":1}}',
-      "aggregate cannot process the message: the field t is missing or not a time",
-      "aggregate cannot process the message: the field t is missing or not a time",
+      "aggregate cannot process the message: the field t is missing or not a time; convert it in an edit step, with epoch or parseDate",
+      "aggregate cannot process the message: the field t is missing or not a time; convert it in an edit step, with epoch or parseDate",
       '{"k":1,"t":1,"v":1,"a":{"n":2}}',
     ]);
     // Expressions do not need a time.

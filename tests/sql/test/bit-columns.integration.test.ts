@@ -24,7 +24,7 @@ it.each([
   "transform?expression={id: id, twice: flags * 2}",
 ])("refuses to use the characters of a BIT column as a number in %s", async (step) => {
   expect(await copyFrom("table=t", step)).toMatchObject({
-    code: 2,
+    code: 1,
     ids: [],
     stderr: expect.stringMatching(/uses "flags" as a number.*flags \+ 0/s),
   });
@@ -32,7 +32,7 @@ it.each([
 
 it.each([
   ["table=t", "filter?flags != null and id > 1"],
-  [`select_query=${encodeURIComponent("SELECT id, flags + 0 AS flags FROM t")}`, "filter?flags == 53"],
+  [`query=${encodeURIComponent("SELECT id, flags + 0 AS flags FROM t")}`, "filter?flags == 53"],
 ])("filters a table with a BIT column, given %s and %s", async (options, step) => {
   expect(await copyFrom(options, step)).toMatchObject({ code: 0, ids: [2] });
 });
