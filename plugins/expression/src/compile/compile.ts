@@ -234,10 +234,7 @@ class Compiler {
 
   private binary(node: Extract<Node, { type: "binary" }>): Code {
     const { operator, left, right } = node;
-    const optional = optionalOperand(node);
-    if (optional) this.compilation.fields.optional.add(nameOf(optional));
-    const numeric = numericOperand(node);
-    if (numeric) this.compilation.fields.numeric.add(nameOf(numeric));
+    recordFieldUse(node, this.compilation.fields);
     if (operator === "==" || operator === "!=") {
       const test = this.stringTest(left, right) ?? this.stringTest(right, left);
       if (test) return operator === "==" ? test : (frame) => !test(frame);
@@ -419,6 +416,13 @@ function isBoolean(node: Node): boolean {
 function takesBooleans({ operator, left, right }: Extract<Node, { type: "binary" }>): boolean {
   if (operator === "==" || operator === "!=") return isBoolean(left) || isBoolean(right);
   return operator === "and" || operator === "or";
+}
+
+/** Records what an operator tells about its field, for the checks of the input's columns. */
+function recordFieldUse(node: Extract<Node, { type: "binary" }>, fields: Fields): void {
+  const [optional, numeric] = [optionalOperand(node), numericOperand(node)];
+  if (optional) fields.optional.add(nameOf(optional));
+  if (numeric) fields.numeric.add(nameOf(numeric));
 }
 
 /** The field that has a default or is compared with null. A default at the offset of its operator was added for `LIKE`. */
