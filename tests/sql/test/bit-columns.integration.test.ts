@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runCli } from "./cli.ts";
 import { createDatabase } from "./databases.ts";
 
-async function copyFrom(options, step) {
+async function copyFrom(options: string, step: string) {
   await using dir = await TempDir.create();
   const { url } = await createDatabase(
     "mariadb",
