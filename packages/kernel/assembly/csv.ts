@@ -1,6 +1,7 @@
 // Converts CSV records to JSON lines, 16 bytes at a time. See src/loops/csv.ts for the contract.
 import { jsonSpecial, mask, writeEscape } from "./bytes";
 import {
+  BACKSLASH,
   BACKSLASH_N,
   CFG_BACKSLASH_NULL,
   CFG_DELIMITER_LENGTH,
@@ -17,12 +18,17 @@ import {
   CFG_RAGGED,
   CFG_RAGGED_END,
   CFG_SEPARATOR,
+  CFG_TRAILING_FIELDS,
   CR,
   DELIMITER,
   FLAG_DROP_CR,
   FLAG_FILL_SHORT,
   FLAG_KEEP_STRAY_QUOTES,
   FLAG_LIST_RAGGED,
+  FLAG_MARK_EMPTY_ROWS,
+  FLAG_REJECT_BACKSLASH_QUOTES,
+  FLAG_SKIP_LEADING_SPACES,
+  FLAG_TRIM_TRAILING_SPACES,
   LF,
   NULL_MARKER,
   QUOTE,
@@ -34,6 +40,8 @@ import {
   RES_SHORT,
   RES_STATUS,
   RES_WRITTEN,
+  SPACE,
+  STATUS_BACKSLASH_QUOTE,
   STATUS_FIELD_TOO_LONG,
   STATUS_INPUT_USED,
   STATUS_MAX_REACHED,
@@ -48,6 +56,11 @@ const RECORD_ENDS: u32 = 1;
 const OUTPUT_FULL: u32 = 2;
 const QUOTE_OPEN: u32 = 3;
 const FIELD_LONG: u32 = 4;
+const BACKSLASH_QUOTE: u32 = 5;
+
+// Bits that describe the fields after the last column.
+const HAS_SURPLUS: u32 = 1;
+const HAS_SURPLUS_TEXT: u32 = 2;
 
 // @ts-ignore: decorator
 @inline
@@ -64,6 +77,14 @@ function isMarker(p: usize, length: usize): bool {
 
 function isBlank(from: usize, to: usize): bool {
   for (let p = from; p < to; p++) if (load<u8>(p) != 32) return false;
+  return true;
+}
+
+function isEmptyRow(from: usize, to: usize, separator: u32, quote: u32): bool {
+  for (let p = from; p < to; p++) {
+    const c: u32 = load<u8>(p);
+    if (c != separator && (c != SPACE || c == quote)) return false;
+  }
   return true;
 }
 
@@ -95,8 +116,8 @@ function copyKey(key: usize, o: usize): usize {
   return o + length;
 }
 
-// `lines`: the delimiter is LF with an optional CR, and there is no escape byte. Inlined twice to specialize the common
-// dialect.
+// `lines`: the delimiter is LF with an optional CR, there is no escape byte, and spaces are kept. Inlined twice to
+// specialize the common dialect.
 // @ts-ignore: decorator
 @inline
 function convert(
@@ -122,6 +143,8 @@ function convert(
   const length: u32 = lines ? 1 : load<u32>(CFG_DELIMITER_LENGTH);
   const first: u32 = lines ? LF : load<u8>(DELIMITER);
   const dropCr = lines || (flags & FLAG_DROP_CR) != 0;
+  const skipsLeading = !lines && (flags & FLAG_SKIP_LEADING_SPACES) != 0;
+  const trimsTrailing = !lines && (flags & FLAG_TRIM_TRAILING_SPACES) != 0;
   const nullLength: usize = load<u32>(CFG_NULL_LENGTH);
   const backslashNull = load<u32>(CFG_BACKSLASH_NULL) != 0;
   const ragged0: usize = load<u32>(CFG_RAGGED);
@@ -177,13 +200,14 @@ function convert(
     }
     let key = keys;
     let fields: u32 = 0;
-    let surplus = false;
+    let surplus: u32 = 0;
     let fieldStart = p;
     let stop: u32 = 0;
     let cr: usize = 0;
     // The next fragment begins with a closing quote. After a null, that byte becomes its last letter.
     let nullEnd: usize = 0;
     while (true) {
+      if (skipsLeading) while (<u32>load<u8>(p) == SPACE && !(first == SPACE && delimited(p, inEnd, length))) p++;
       fieldStart = p;
       const fieldOut = o;
       if (o > outLimit) {
@@ -194,7 +218,7 @@ function convert(
       if (key < keysEnd) {
         o = copyKey(key, o);
         key += 8;
-      } else surplus = true;
+      } else surplus |= HAS_SURPLUS;
       const valueOut = o;
       let quoteEnd: usize = 0;
       if (<u32>load<u8>(p) == quote) {
@@ -245,7 +269,7 @@ function convert(
           }
         }
         if (stop) break;
-        if ((flags & FLAG_KEEP_STRAY_QUOTES) != 0) quoteEnd = p;
+        quoteEnd = p;
       }
       while (true) {
         const v = v128.load(p);
@@ -287,19 +311,35 @@ function convert(
           break;
         }
       }
-      if (quoteEnd && p - cr > quoteEnd && stop != OUTPUT_FULL && !isBlank(quoteEnd, p - cr)) {
-        o = writeVerbatim(fieldStart, p - cr, valueOut, outLimit);
-        if (o > outLimit) stop = OUTPUT_FULL;
-      }
       if (stop == OUTPUT_FULL) break;
+      let textEnd = p - cr;
+      // A closing quote ends this scan, so quoted spaces stay.
+      if (trimsTrailing) for (; textEnd > fieldStart && <u32>load<u8>(textEnd - 1) == SPACE; textEnd--) o--;
+      if (quoteEnd && textEnd > quoteEnd && !isBlank(quoteEnd, textEnd)) {
+        // In an incomplete field, the text after the quote may be the start of the delimiter.
+        const isComplete = p < inEnd || final;
+        if ((flags & FLAG_REJECT_BACKSLASH_QUOTES) != 0 && <u32>load<u8>(quoteEnd - 2) == BACKSLASH && isComplete) {
+          stop = BACKSLASH_QUOTE;
+          break;
+        }
+        if ((flags & FLAG_KEEP_STRAY_QUOTES) != 0) {
+          o = writeVerbatim(fieldStart, textEnd, valueOut, outLimit);
+          if (o > outLimit) {
+            stop = OUTPUT_FULL;
+            break;
+          }
+        }
+      }
       if (p - cr - fieldStart > maxField && (p < inEnd || final)) {
         stop = FIELD_LONG;
         break;
       }
-      if (surplus) o = fieldOut;
-      else if (
-        (p - cr - fieldStart == nullLength && isMarker(fieldStart, nullLength)) ||
-        (backslashNull && p - cr - fieldStart == 2 && <u32>load<u16>(fieldStart) == BACKSLASH_N)
+      if (surplus) {
+        if (o != fieldOut) surplus |= HAS_SURPLUS_TEXT;
+        o = fieldOut;
+      } else if (
+        (textEnd - fieldStart == nullLength && isMarker(fieldStart, nullLength)) ||
+        (backslashNull && textEnd - fieldStart == 2 && <u32>load<u16>(fieldStart) == BACKSLASH_N)
       ) {
         if (nullEnd) store<u8>(nullEnd, 108);
         store<u32>(valueOut - 1, 0x6c6c756e); // null
@@ -315,7 +355,8 @@ function convert(
     if (stop != RECORD_ENDS || (p >= inEnd && !final)) {
       // Incomplete: wait for more input, unless the field already exceeds the limit without a partial delimiter.
       errorAt = fieldStart - inp;
-      if (stop == FIELD_LONG || p - fieldStart > maxField + length) status = STATUS_FIELD_TOO_LONG;
+      if (stop == BACKSLASH_QUOTE) status = STATUS_BACKSLASH_QUOTE;
+      else if (stop == FIELD_LONG || p - fieldStart > maxField + length) status = STATUS_FIELD_TOO_LONG;
       else if (p - recordStart > maxRecord + length) status = STATUS_RECORD_TOO_LONG;
       else if (final) status = STATUS_UNTERMINATED_QUOTE;
       break;
@@ -324,26 +365,37 @@ function convert(
       status = STATUS_RECORD_TOO_LONG;
       break;
     }
-    if (key != keysEnd && (flags & FLAG_FILL_SHORT) != 0) {
-      for (let missing = key; missing < keysEnd && o <= outLimit; missing += 8) o = copyKey(missing, o);
-      if (o > outLimit) {
-        status = STATUS_OUTPUT_FULL;
-        break;
+    c = load<u8>(recordStart);
+    if (
+      (c == separator || c == SPACE) &&
+      (flags & FLAG_MARK_EMPTY_ROWS) != 0 &&
+      isEmptyRow(recordStart, p - cr, separator, quote)
+    ) {
+      store<u8>(recordOut, <u8>LF);
+      o = recordOut + 1;
+    } else {
+      if (key != keysEnd && (flags & FLAG_FILL_SHORT) != 0) {
+        for (let missing = key; missing < keysEnd && o <= outLimit; missing += 8) o = copyKey(missing, o);
+        if (o > outLimit) {
+          status = STATUS_OUTPUT_FULL;
+          break;
+        }
       }
-    }
-    store<u32>(o, 0x000a7d22); // "} LF
-    o += 3;
-    if (nullEnd) store<u8>(nullEnd, 108);
-    if (surplus || key != keysEnd) {
-      if (surplus) long++;
-      else short++;
-      if ((flags & FLAG_LIST_RAGGED) != 0) {
-        store<u32>(ragged, n);
-        store<u32>(ragged, <u32>(recordStart - inBase), 4);
-        store<u32>(ragged, <u32>(p - inBase), 8);
-        store<u32>(ragged, fields, 12);
-        store<u32>(ragged, recordLines, 16);
-        ragged += 20;
+      store<u32>(o, 0x000a7d22); // "} LF
+      o += 3;
+      if (nullEnd) store<u8>(nullEnd, 108);
+      if (surplus == HAS_SURPLUS && fields - load<u32>(CFG_KEY_COUNT) <= load<u32>(CFG_TRAILING_FIELDS)) surplus = 0;
+      if (surplus || key != keysEnd) {
+        if (surplus) long++;
+        else short++;
+        if ((flags & FLAG_LIST_RAGGED) != 0) {
+          store<u32>(ragged, n);
+          store<u32>(ragged, <u32>(recordStart - inBase), 4);
+          store<u32>(ragged, <u32>(p - inBase), 8);
+          store<u32>(ragged, fields, 12);
+          store<u32>(ragged, recordLines, 16);
+          ragged += 20;
+        }
       }
     }
     p += length;
@@ -375,7 +427,8 @@ function convertAny(i: usize, e: usize, o: usize, l: usize, s: usize, m: u32, f:
 }
 
 export function csv(inp: usize, inEnd: usize, out: usize, outLimit: usize, slot: usize, max: u32, final: u32): u32 {
-  const lines = (load<u32>(CFG_FLAGS) & FLAG_DROP_CR) != 0 && load<u32>(CFG_ESCAPE) == 256;
+  const dialect = load<u32>(CFG_FLAGS) & (FLAG_DROP_CR | FLAG_SKIP_LEADING_SPACES | FLAG_TRIM_TRAILING_SPACES);
+  const lines = dialect == FLAG_DROP_CR && load<u32>(CFG_ESCAPE) == 256;
   return lines
     ? convertLines(inp, inEnd, out, outLimit, slot, max, final != 0)
     : convertAny(inp, inEnd, out, outLimit, slot, max, final != 0);

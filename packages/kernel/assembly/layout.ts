@@ -31,6 +31,7 @@ export const CFG_IDS: usize = 204;
 export const CFG_ID_AT: usize = 208;
 export const CFG_NULL_LENGTH: usize = 212;
 export const CFG_BACKSLASH_NULL: usize = 216;
+export const CFG_TRAILING_FIELDS: usize = 220;
 
 export const DELIMITER: usize = 256;
 export const NULL_MARKER: usize = 288;
@@ -46,6 +47,7 @@ export const STATUS_MAX_REACHED: u32 = 2;
 export const STATUS_UNTERMINATED_QUOTE: u32 = 3;
 export const STATUS_FIELD_TOO_LONG: u32 = 4;
 export const STATUS_RECORD_TOO_LONG: u32 = 5;
+export const STATUS_BACKSLASH_QUOTE: u32 = 6;
 
 export const FLAG_FILL_SHORT: u32 = 1;
 export const FLAG_LIST_RAGGED: u32 = 2;
@@ -55,6 +57,10 @@ export const FLAG_FLATTEN: u32 = 16;
 export const FLAG_EXACT: u32 = 32;
 export const FLAG_PLAIN_NAMES: u32 = 64;
 export const FLAG_KEEP_STRAY_QUOTES: u32 = 128;
+export const FLAG_SKIP_LEADING_SPACES: u32 = 256;
+export const FLAG_TRIM_TRAILING_SPACES: u32 = 512;
+export const FLAG_MARK_EMPTY_ROWS: u32 = 1024;
+export const FLAG_REJECT_BACKSLASH_QUOTES: u32 = 2048;
 
 export const TEXT_PIECE_FLAG: u32 = 0x80000000;
 
@@ -62,5 +68,6 @@ export const STRIDE: usize = 65536 * 4 + 128;
 
 export const LF: u32 = 10;
 export const CR: u32 = 13;
+export const SPACE: u32 = 32;
 export const QUOTE: u32 = 34;
 export const BACKSLASH: u32 = 92;

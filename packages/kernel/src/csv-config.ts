@@ -2,6 +2,7 @@ import { type Arena, privateArena } from "./arena.ts";
 import { configureNullMarker, type ResolvedDialect } from "./csv-dialect.ts";
 import type { CsvKeys } from "./csv-keys.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, STATUS } from "./layout.ts";
+import { RecordError } from "./records.ts";
 
 /** The settings of the CSV loop. */
 export interface CsvLoopConfig {
@@ -10,12 +11,15 @@ export interface CsvLoopConfig {
   readonly fillShort: boolean;
   readonly listRagged: boolean;
   readonly keepStrayQuotes?: boolean;
+  readonly markEmptyRows?: boolean;
+  readonly rejectBackslashQuotes?: boolean;
+  readonly trailingFields?: number;
   readonly maxFieldBytes: number;
   readonly maxRecordBytes: number;
 }
 
 /** Means "no limit". Adding a delimiter length still fits in 32 bits. */
-export const NO_LIMIT = 0x7fff_ffff;
+const NO_LIMIT = 0x7fff_ffff;
 
 /** Writes the configuration and the keys into an arena. */
 export function configureCsv(arena: Arena, config: CsvLoopConfig): void {
@@ -29,7 +33,12 @@ export function configureCsv(arena: Arena, config: CsvLoopConfig): void {
     (config.fillShort ? FLAG.fillShort : 0) |
     (config.listRagged ? FLAG.listRagged : 0) |
     (config.keepStrayQuotes ? FLAG.keepStrayQuotes : 0) |
+    (config.markEmptyRows ? FLAG.markEmptyRows : 0) |
+    (config.rejectBackslashQuotes ? FLAG.rejectBackslashQuotes : 0) |
+    (dialect.skipLeadingSpaces ? FLAG.skipLeadingSpaces : 0) |
+    (dialect.trimTrailingSpaces ? FLAG.trimTrailingSpaces : 0) |
     (dialect.lines ? FLAG.dropCr : 0);
+  words[CFG.trailingFields] = Math.min(config.trailingFields ?? 0, NO_LIMIT);
   words[CFG.maxField] = Math.min(config.maxFieldBytes, NO_LIMIT);
   words[CFG.maxRecord] = Math.min(config.maxRecordBytes, NO_LIMIT);
   words[CFG.delimiterLength] = dialect.delimiter.length;
@@ -46,7 +55,10 @@ export interface ConvertedRecord {
   readonly fields: number;
 }
 
-/** Converts one complete record of any size on the JavaScript heap. The caller has checked the limits. */
+/**
+ * Converts one complete record of any size on the JavaScript heap. The caller has checked the limits.
+ * @throws RecordError of kind `backslash_quote`, with an offset relative to the record.
+ */
 export function convertRecord(record: Buffer, config: CsvLoopConfig): ConvertedRecord {
   let output = Math.ceil(record.length * 1.25) + config.keys.size + 2 * config.keys.slack;
   for (;;) {
@@ -64,6 +76,9 @@ export function convertRecord(record: Buffer, config: CsvLoopConfig): ConvertedR
       // An escape expands one byte to at most six.
       output = output > 3 * record.length ? output * 2 : 6 * record.length + output;
       continue;
+    }
+    if (words[RES.status] === STATUS.backslashQuote) {
+      throw new RecordError("backslash_quote", { offset: words[RES.errorAt]! });
     }
     const json = memory.subarray(layout.output, layout.output + words[RES.written]!);
     return {

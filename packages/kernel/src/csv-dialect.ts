@@ -5,7 +5,7 @@ import { CFG, NO_MARKER, NULL_MARKER } from "./layout.ts";
 export interface CsvDialect {
   /** Separator byte; default 44 (`,`). Not LF, CR, a byte above 127 or the quote. */
   readonly separator?: number;
-  /** Quote byte; default 34 (`"`); `null` disables quoting. Recognized only as the first byte of a field. */
+  /** Quote byte; default 34 (`"`); `null` disables quoting. Recognized only at the start of a field. */
   readonly quote?: number | null;
   /** Escapes the next byte inside quotes (`\"`, `\\`). Default: none. Doubled quotes are always recognized. */
   readonly escape?: number;
@@ -21,6 +21,13 @@ export interface CsvDialect {
   readonly nullMarker?: string;
   /** An unquoted `\N` is read as `null` too, and a string with that text is quoted. */
   readonly backslashNull?: boolean;
+  /**
+   * Readers skip spaces at the start of a field, also before its opening quote, and then compare the null marker.
+   * Ignored if the separator or the quote is a space.
+   */
+  readonly skipLeadingSpaces?: boolean;
+  /** Readers drop unquoted spaces at the end of a field in the same way. */
+  readonly trimTrailingSpaces?: boolean;
 }
 
 /** A validated dialect with defaults applied. */
@@ -35,11 +42,14 @@ export interface ResolvedDialect {
   readonly lines: boolean;
   readonly nullMarker: Buffer | undefined;
   readonly backslashNull: boolean;
+  readonly skipLeadingSpaces: boolean;
+  readonly trimTrailingSpaces: boolean;
 }
 
 export const NO_BYTE = 256;
 const LF = 10;
 const CR = 13;
+const SPACE = 32;
 const MAX_DELIMITER = 16;
 
 /**
@@ -65,6 +75,7 @@ export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
   const nullMarker = dialect.nullMarker === undefined ? undefined : Buffer.from(dialect.nullMarker);
   if (nullMarker && nullMarker.length > MAX_DELIMITER) throw new RangeError("nullMarker must have at most 16 bytes");
   const lines = delimiter.length === 1 && delimiter[0] === LF;
+  const isSpaceSyntax = separator === SPACE || quote === SPACE;
   return {
     separator,
     quote,
@@ -73,6 +84,8 @@ export function resolveDialect(dialect: CsvDialect): ResolvedDialect {
     lines,
     nullMarker,
     backslashNull: dialect.backslashNull === true,
+    skipLeadingSpaces: dialect.skipLeadingSpaces === true && !isSpaceSyntax,
+    trimTrailingSpaces: dialect.trimTrailingSpaces === true && !isSpaceSyntax,
   };
 }
 

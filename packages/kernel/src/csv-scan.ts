@@ -8,9 +8,10 @@ export interface ScanLimits {
 
 const CR = 13;
 const LF = 10;
+const SPACE = 32;
 
 /**
- * Finds the end of one record incrementally. Used only for the first record and for records too large for the arena.
+ * Finds the end of one record incrementally. Used only by `readCsvRecords` and for records too large for the arena.
  */
 export class CsvScanner {
   readonly #dialect: ResolvedDialect;
@@ -53,7 +54,7 @@ export class CsvScanner {
   }
 
   #walk(bytes: Buffer, final: boolean): number {
-    const { separator, quote, delimiter } = this.#dialect;
+    const { separator, quote, delimiter, skipLeadingSpaces } = this.#dialect;
     const { length } = bytes;
     const first = delimiter[0]!;
     let at = this.#at;
@@ -73,13 +74,14 @@ export class CsvScanner {
         this.#checkField(bytes, at);
         fieldStart = ++at;
         this.#fieldStart = at;
-      } else if (byte === first) {
-        if (matches(bytes, at, length, delimiter)) {
-          end = at + delimiter.length;
-          break;
-        }
-        if (at + delimiter.length > length && !final) break;
-        at++;
+      } else if (byte === first && matches(bytes, at, length, delimiter)) {
+        end = at + delimiter.length;
+        break;
+      } else if (byte === first && at + delimiter.length > length && !final) {
+        break;
+      } else if (byte === SPACE && at === fieldStart && skipLeadingSpaces) {
+        fieldStart = ++at;
+        this.#fieldStart = at;
       } else at++;
     }
     this.#at = at;
@@ -129,6 +131,16 @@ export function withoutDelimiter(bytes: Uint8Array, start: number, end: number, 
     last = end - size;
   if (dialect.lines && last > start && bytes[last - 1] === CR) last--;
   return last;
+}
+
+/** The offset of the first record at or after `start` that is not blank. */
+export function skipBlankRecords(bytes: Uint8Array, start: number, { delimiter, lines }: ResolvedDialect): number {
+  let at = start;
+  for (;;) {
+    if (lines && bytes[at] === CR && bytes[at + 1] === LF) at += 2;
+    else if (matches(bytes, at, bytes.length, delimiter)) at += delimiter.length;
+    else return at;
+  }
 }
 
 /** Counts the LF bytes in a range. */

@@ -15,15 +15,6 @@ export interface RaggedRow {
   readonly raw: Buffer;
 }
 
-/** A record that contained invalid UTF-8. */
-export interface InvalidRow {
-  /** Its index in the slab; 0 for the header. */
-  readonly index: number;
-  /** Absolute input offset and number of the line with the invalid bytes. */
-  readonly offset: number;
-  readonly line: number | undefined;
-}
-
 export interface CsvSlab extends RecordSlab {
   /** Rows with too few fields. */
   readonly short: number;
@@ -31,9 +22,6 @@ export interface CsvSlab extends RecordSlab {
   readonly long: number;
   /** With `listRagged`: both kinds, in order. Otherwise empty. */
   readonly ragged: readonly RaggedRow[];
-  /** The number of records in which invalid UTF-8 was replaced, and the first of them. */
-  readonly invalid: number;
-  readonly firstInvalid: InvalidRow | undefined;
 }
 
 const LF = Buffer.from("\n");
@@ -47,8 +35,6 @@ export class SlabBuilder {
   bytes = 0;
   short = 0;
   long = 0;
-  invalid = 0;
-  firstInvalid: InvalidRow | undefined;
 
   constructor(base: number) {
     this.base = base;
@@ -89,8 +75,6 @@ class FinishedSlab implements CsvSlab {
   readonly short: number;
   readonly long: number;
   readonly ragged: readonly RaggedRow[];
-  readonly invalid: number;
-  readonly firstInvalid: InvalidRow | undefined;
   readonly #base: number;
   readonly #after: Uint32Array;
 
@@ -102,8 +86,6 @@ class FinishedSlab implements CsvSlab {
     this.short = from.short;
     this.long = from.long;
     this.ragged = from.ragged;
-    this.invalid = from.invalid;
-    this.firstInvalid = from.firstInvalid;
     this.#base = from.base;
     this.#after = after;
   }

@@ -1,26 +1,18 @@
-import { isAscii, isUtf8 } from "node:buffer";
+import { isUtf8 } from "node:buffer";
 import { type Arena, privateArena } from "./arena.ts";
-import { detectBom } from "./bom.ts";
-import { type CsvLoopConfig, configureCsv, convertRecord, NO_LIMIT } from "./csv-config.ts";
+import { type ConvertedRecord, type CsvLoopConfig, configureCsv, convertRecord } from "./csv-config.ts";
 import { type CsvDialect, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
-import { FirstRecord, SeparatorScan, splitFields, uniqueNames } from "./csv-header.ts";
 import { CsvInput } from "./csv-input.ts";
 import { CsvKeys } from "./csv-keys.ts";
-import { CsvScanner, countLines, withoutDelimiter } from "./csv-scan.ts";
-import { type CsvSlab, type InvalidRow, SlabBuilder } from "./csv-slab.ts";
+import { CsvScanner, countLines, skipBlankRecords, withoutDelimiter } from "./csv-scan.ts";
+import { type CsvSlab, SlabBuilder } from "./csv-slab.ts";
 import { arenaOf, type Engine } from "./engine.ts";
-import { CFG, FLAG, Layout, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout.ts";
+import { CFG, Layout, MAX_SLOTS, RES, SLOT_STRIDE, STATUS } from "./layout.ts";
 import { isRecordError, RecordError, type RecordReader } from "./records.ts";
 
-export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
-  /** As in `CsvDialect`, or `auto` to detect it from the first record (see `detectSeparator`). */
-  readonly separator?: number | "auto";
-  /** Whether the first record is a header; default true. It is skipped even if `columns` is given. */
-  readonly header?: boolean;
-  /** Overrides the header's column names. Without both, they are `column1`, `column2` and so on. */
-  readonly columns?: readonly string[];
-  /** Replaces the unique names of the header with as many other unique ones. */
-  readonly rename?: ((header: readonly string[]) => readonly string[]) | undefined;
+export interface CsvToJsonOptions extends CsvDialect {
+  /** Distinct column names in order; at least one. */
+  readonly columns: readonly string[];
   /**
    * How to fill the missing columns of a short row: with empty strings (`empty`, the default, as in mq-bridge) or not
    * at all (`omit`). Extra fields are always dropped.
@@ -28,18 +20,30 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
   readonly shortRows?: "empty" | "omit";
   /** List rows with too few or too many fields in `CsvSlab.ragged`; default false: they are only counted. */
   readonly listRagged?: boolean;
+  /** A row with up to this many surplus fields is not ragged if all their values are empty; default 0. */
+  readonly trailingFields?: number;
+  /**
+   * Return a row of any width that has only separators and spaces as a record of length 0, which is not ragged. Like
+   * every record, it is followed by LF in the slab.
+   */
+  readonly markEmptyRows?: boolean;
+  /**
+   * Throw a `RecordError` for a field such as `"say \"hi\""`, whose closing quote follows a backslash and precedes more
+   * than spaces. `"C:\dir\"` stays valid.
+   */
+  readonly rejectBackslashQuotes?: boolean;
   /** Read a field such as `"q" z`, which has more than spaces after its closing quote, as written instead of as `q z`. */
   readonly keepStrayQuotes?: boolean;
   /** Maximum field size in input bytes, including quotes; default 16 MiB. Exceeding it is a `RecordError`. */
   readonly maxFieldBytes?: number;
   /** Maximum record size in bytes; default 64 MiB. Exceeding it is a `RecordError`. */
   readonly maxRecordBytes?: number;
-  /** Absolute offset of the first input byte; default 0. A byte-order mark is recognized only at 0. */
+  /** Absolute offset of the first input byte; default 0. */
   readonly offset?: number;
   /** Line number of that byte; default 1 at offset 0, otherwise unknown and not reported. */
   readonly line?: number;
-  /** Decodes an ASCII-compatible single-byte encoding. Default: the input is UTF-8. */
-  readonly decode?: (bytes: Buffer) => string;
+  /** Skip the validation of UTF-8. Invalid bytes are then copied to the output. */
+  readonly acceptsAnyBytes?: boolean;
   readonly engine?: Engine;
   /** Allocates slabs of exactly the given size; default `Buffer.allocUnsafeSlow`. */
   readonly allocate?: (size: number) => Buffer;
@@ -47,57 +51,56 @@ export interface CsvToJsonOptions extends Omit<CsvDialect, "separator"> {
 
 /** Words per row in the loop's list of ragged rows. */
 const RAGGED_WORDS = 5;
+const LF = 10;
 
 /**
- * Converts CSV to JSON lines whose values are strings or null, with keys in column order. Blank records are skipped.
- * Invalid UTF-8 is replaced by U+FFFD and reported in the slab. See `RecordReader` for usage.
+ * Converts CSV rows to JSON lines whose values are strings or null, with keys in column order. Blank records are skipped,
+ * and invalid UTF-8 is a `RecordError`. See `RecordReader` for usage.
  */
 export class CsvToJson implements RecordReader<CsvSlab> {
-  readonly #options: CsvToJsonOptions;
+  readonly #dialect: ResolvedDialect;
   readonly #limits: { readonly maxFieldBytes: number; readonly maxRecordBytes: number };
+  readonly #loop: CsvLoopConfig;
+  readonly #validatesUtf8: boolean;
   readonly #allocate: (size: number) => Buffer;
   readonly #input: CsvInput;
-  #dialect: ResolvedDialect;
-  #separatorKnown: boolean;
-  #columns: readonly string[] | undefined;
-  /** Scan state for the first record while it is incomplete. */
-  #separatorScan: SeparatorScan | undefined;
-  #first: FirstRecord | undefined;
-  #ready = false;
-  #arena: Arena;
-  #loop: CsvLoopConfig | undefined;
+  readonly #arena: Arena;
   /** Set while a record too large for the arena is being assembled. */
   #scanner: CsvScanner | undefined;
   #failure: RecordError | undefined;
-  /** Reported with the first slab. */
-  #invalidHeader: InvalidRow | undefined;
 
   /** Tests pass a small `arena`. */
-  constructor(options: CsvToJsonOptions = {}, arena: Arena = arenaOf(options.engine)) {
-    const { separator, columns, offset = 0, line } = options;
-    this.#options = options;
-    this.#separatorKnown = separator !== "auto";
-    this.#dialect = dialectOf(options, separator === "auto" ? undefined : separator);
+  constructor(options: CsvToJsonOptions, arena: Arena = arenaOf(options.engine)) {
+    const { columns, trailingFields = 0, offset = 0, line } = options;
+    this.#dialect = resolveDialect(options);
     this.#limits = {
       maxFieldBytes: limitOf("maxFieldBytes", options.maxFieldBytes ?? 16 * 1024 * 1024),
       maxRecordBytes: limitOf("maxRecordBytes", options.maxRecordBytes ?? 64 * 1024 * 1024),
     };
-    if (columns?.length === 0) throw new RangeError("columns must name at least one column");
-    if (new Set(columns).size !== (columns?.length ?? 0)) throw new RangeError("columns names one column twice");
-    this.#columns = columns;
+    if (columns.length === 0) throw new RangeError("columns must name at least one column");
+    if (new Set(columns).size !== columns.length) throw new RangeError("columns names one column twice");
+    if (!Number.isSafeInteger(trailingFields) || trailingFields < 0) {
+      throw new RangeError(`trailingFields must be a number of fields, not ${trailingFields}`);
+    }
+    const keys = new CsvKeys(columns);
+    this.#loop = {
+      ...this.#limits,
+      dialect: this.#dialect,
+      keys,
+      fillShort: options.shortRows !== "omit",
+      listRagged: options.listRagged === true,
+      keepStrayQuotes: options.keepStrayQuotes === true,
+      markEmptyRows: options.markEmptyRows === true,
+      rejectBackslashQuotes: options.rejectBackslashQuotes === true,
+      trailingFields,
+    };
+    this.#validatesUtf8 = options.acceptsAnyBytes !== true;
     this.#allocate = options.allocate ?? Buffer.allocUnsafeSlow;
     this.#input = new CsvInput(offset, line ?? (offset === 0 ? 1 : undefined));
-    this.#arena = arena;
-  }
-
-  /** The configured column names, or those of the header once it has been read. */
-  get columns(): readonly string[] | undefined {
-    return this.#columns;
-  }
-
-  /** The separator byte, once it is known. */
-  get separator(): number | undefined {
-    return this.#separatorKnown ? this.#dialect.separator : undefined;
+    this.#arena =
+      keys.size <= arena.layout.keysSize
+        ? arena
+        : privateArena(new Layout({ keys: keys.size, output: 4 * 1024 * 1024 + 4 * keys.size }));
   }
 
   get offset(): number {
@@ -118,7 +121,6 @@ export class CsvToJson implements RecordReader<CsvSlab> {
 
   take(max: number): CsvSlab | undefined {
     if (this.#failure !== undefined) throw this.#failure;
-    if (!this.#ready && !this.#prepare()) return undefined;
     if (this.#scanner === undefined) {
       const slab = this.#convert(Math.max(1, Math.min(max, MAX_SLOTS)));
       if (slab !== undefined) return slab;
@@ -129,82 +131,13 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     return undefined;
   }
 
-  /** Consumes the byte-order mark and header. Returns false if more input is needed. */
-  #prepare(): boolean {
-    const input = this.#input;
-    let bytes = input.gather();
-    if (bytes.length === 0) return false;
-    if (input.offset === 0) {
-      if (bytes.length < 3 && !input.ended && (bytes[0] === 0xef || bytes[0]! >= 0xfe)) return false;
-      const bom = detectBom(bytes);
-      if (bom === "utf-8") input.consume(3, 0);
-      else if (bom !== undefined) throw this.#fail(new RecordError("utf16", { offset: 0 }));
-      bytes = input.gather();
-    }
-    if (!this.#separatorKnown) {
-      this.#separatorScan ??= new SeparatorScan(this.#dialect);
-      const separator = this.#separatorScan.scan(bytes, input.ended);
-      if (separator !== undefined) {
-        this.#dialect = dialectOf(this.#options, separator);
-        this.#separatorKnown = true;
-        this.#first = undefined;
-      }
-    }
-    // The limits apply to the first record even while the separator is unknown.
-    if (this.#options.header !== false || !this.#separatorKnown || !this.#columns) {
-      const record = this.#firstRecord(bytes);
-      if (record === undefined && input.ended) input.consume(bytes.length, countLines(bytes, 0, bytes.length));
-      if (record === undefined || !this.#separatorKnown) return false;
-      this.#readNames(bytes, record);
-    }
-    const keys = new CsvKeys(this.#columns!);
-    this.#loop = {
-      ...this.#limits,
-      dialect: this.#dialect,
-      keys,
-      fillShort: this.#options.shortRows !== "omit",
-      listRagged: this.#options.listRagged === true,
-      keepStrayQuotes: this.#options.keepStrayQuotes === true,
-    };
-    if (keys.size > this.#arena.layout.keysSize) {
-      this.#arena = privateArena(new Layout({ keys: keys.size, output: 4 * 1024 * 1024 + 4 * keys.size }));
-    }
-    this.#ready = true;
-    this.#separatorScan = undefined;
-    this.#first = undefined;
-    return true;
-  }
-
-  /** Takes the column names from the first record, and consumes it if it is a header. */
-  #readNames(bytes: Buffer, { start, end }: { start: number; end: number }): void {
-    const record = bytes.subarray(start, end);
-    const fields = (): string[] => splitFields(this.#toUtf8(record), this.#dialect);
-    if (this.#options.header === false) {
-      this.#columns ??= fields().map((_, index) => `column${index + 1}`);
-      return;
-    }
-    if (!this.#columns && this.#isInvalid(record)) this.#invalidHeader = this.#locateInvalid(0, bytes);
-    const { rename = (names) => names } = this.#options;
-    this.#columns ??= rename(uniqueNames(fields()));
-    this.#input.consume(end, countLines(bytes, 0, end));
-  }
-
-  #firstRecord(bytes: Buffer): { start: number; end: number } | undefined {
-    try {
-      this.#first ??= new FirstRecord(this.#dialect, this.#limits);
-      return this.#first.find(bytes, this.#input.ended);
-    } catch (error) {
-      throw this.#failWithin(error, bytes);
-    }
-  }
-
   /** Converts the records that fit the arena. Sets `#failure` or `#scanner` if it stops early. */
   #convert(max: number): CsvSlab | undefined {
     const arena = this.#arena;
     const { layout, loops, words } = arena;
     const input = this.#input;
-    const outLimit = layout.output + layout.outputSize - this.#loop!.keys.slack;
-    const slab = this.#newSlab();
+    const outLimit = layout.output + layout.outputSize - this.#loop.keys.slack;
+    const slab = new SlabBuilder(input.offset);
     this.#claim();
     for (;;) {
       words[CFG.inBase] = input.from - (input.offset - slab.base);
@@ -214,19 +147,16 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       const slot = layout.slots + slab.count * 4;
       const final = input.ended && input.loadedAll() ? 1 : 0;
       let converted = loops.csv(input.from, input.to, out, outLimit, slot, max - slab.count, final);
-      let status = words[RES.status]!;
-      let consumed = words[RES.consumed]!;
+      const invalid = this.#validatesUtf8 ? this.#findInvalid(slab, converted) : undefined;
+      if (invalid !== undefined) {
+        // Run the loop again up to the invalid record, so that its counts and lists end there too.
+        this.#fail(invalid.failure);
+        converted = loops.csv(input.from, input.to, out, outLimit, slot, invalid.index, final);
+      }
+      const status = words[RES.status]!;
+      const consumed = words[RES.consumed]!;
       const errorAt = words[RES.errorAt]!;
       this.#listRagged(slab);
-      if (!this.#isUsableAsUtf8(arena.memory.subarray(input.from, input.from + consumed))) {
-        const repaired = this.#convertRepaired(slab, converted, consumed, outLimit);
-        if (repaired < converted) {
-          status = STATUS.outputFull;
-          const after = repaired === 0 ? 0 : words[(slot + 2 * SLOT_STRIDE) / 4 + repaired - 1]!;
-          consumed = repaired === 0 ? 0 : after - (input.offset - slab.base);
-          converted = repaired;
-        }
-      }
       slab.add(converted, words[RES.written]!, words[RES.short]!, words[RES.long]!);
       input.consume(consumed, words[RES.lines]!);
       input.from += consumed;
@@ -236,55 +166,48 @@ export class CsvToJson implements RecordReader<CsvSlab> {
         else this.#failAt(status, input.from - consumed + errorAt);
         break;
       }
-      if (arena.owner !== this) this.#claim();
-      else if (input.loadedAll()) break;
-      else if (!input.load(arena)) {
+      if (input.loadedAll()) break;
+      if (!input.load(arena)) {
         if (slab.count === 0) this.#beginLarge();
         break;
       }
     }
-    if (slab.count === 0) return undefined;
-    this.#invalidHeader = undefined;
-    return slab.finish(arena, this.#allocate);
+    return slab.count === 0 ? undefined : slab.finish(arena, this.#allocate);
   }
 
-  #newSlab(): SlabBuilder {
-    const slab = new SlabBuilder(this.#input.offset);
-    slab.firstInvalid = this.#invalidHeader;
-    if (slab.firstInvalid) slab.invalid = 1;
-    return slab;
-  }
-
-  /** Whether the loop can convert these bytes without transcoding. */
-  #isUsableAsUtf8(bytes: Buffer): boolean {
-    return this.#options.decode ? isAscii(bytes) : isUtf8(bytes);
-  }
-
-  #isInvalid(bytes: Buffer): boolean {
-    return !this.#options.decode && !isUtf8(bytes);
-  }
-
-  #toUtf8(bytes: Buffer): Buffer {
-    return this.#isUsableAsUtf8(bytes) ? bytes : Buffer.from(this.#options.decode?.(bytes) ?? bytes.toString("utf8"));
-  }
-
-  /** Finds the first invalid line of `bytes`, which begin at the input's offset and contain one. */
-  #locateInvalid(index: number, bytes: Buffer): InvalidRow {
-    const { offset, line } = this.#input;
-    let start = 0;
-    let lines = 0;
-    for (let end = bytes.indexOf(10); end >= 0 && isUtf8(bytes.subarray(start, end)); end = bytes.indexOf(10, start)) {
-      start = end + 1;
-      lines++;
+  /** Finds the first record of the loop's last run that is not UTF-8. Usually one check covers all of them. */
+  #findInvalid(slab: SlabBuilder, converted: number): { index: number; failure: RecordError } | undefined {
+    const { memory, words, layout } = this.#arena;
+    const input = this.#input;
+    const bytes = memory.subarray(input.from, input.from + words[RES.consumed]!);
+    if (isUtf8(bytes)) return undefined;
+    const afterAt = (layout.slots + 2 * SLOT_STRIDE) / 4 + slab.count;
+    for (let index = 0, start = 0; index < converted; index++) {
+      const end = words[afterAt + index]! - (input.offset - slab.base);
+      if (!isUtf8(bytes.subarray(start, end))) {
+        const recordStart = skipBlankRecords(bytes, start, this.#dialect);
+        return { index, failure: this.#invalidUtf8(bytes.subarray(0, end), recordStart) };
+      }
+      start = end;
     }
-    return { index, offset: offset + start, line: line === undefined ? undefined : line + lines };
+    return undefined;
+  }
+
+  /** The error for the first invalid line at or after `from`. `bytes` begin at the input's offset. */
+  #invalidUtf8(bytes: Buffer, from: number): RecordError {
+    let start = from;
+    for (let end = bytes.indexOf(LF, start); end >= 0; end = bytes.indexOf(LF, start)) {
+      if (!isUtf8(bytes.subarray(start, end))) break;
+      start = end + 1;
+    }
+    return this.#located(new RecordError("invalid_utf8", { offset: start }), bytes);
   }
 
   /** Claims the arena and loads the configuration, keys and first input window. */
   #claim(): void {
     const arena = this.#arena;
     if (arena.owner === this) return;
-    configureCsv(arena, this.#loop!);
+    configureCsv(arena, this.#loop);
     arena.owner = this;
     this.#input.unload(arena);
     this.#input.load(arena);
@@ -292,7 +215,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
 
   /** Collects the ragged rows from the last run of the loop. */
   #listRagged(slab: SlabBuilder): void {
-    if (this.#options.listRagged !== true) return;
+    if (!this.#loop.listRagged) return;
     const { memory, words } = this.#arena;
     const input = this.#input;
     const toAddress = input.from - (input.offset - slab.base);
@@ -308,46 +231,6 @@ export class CsvToJson implements RecordReader<CsvSlab> {
         raw: Buffer.from(memory.subarray(start, end)),
       });
     }
-  }
-
-  /**
-   * Converts the records of the last run again after replacing invalid UTF-8, keeping their input offsets. Returns the
-   * number that fit. The arena must be claimed again afterwards.
-   */
-  #convertRepaired(slab: SlabBuilder, converted: number, consumed: number, outLimit: number): number {
-    const arena = this.#arena;
-    const { memory, words, layout } = arena;
-    const input = this.#input;
-    const out = layout.output + slab.bytes;
-    const slot = layout.slots + slab.count * 4;
-    const afterAt = (slot + 2 * SLOT_STRIDE) / 4;
-    const after = words.slice(afterAt, afterAt + converted);
-    const before = input.offset - slab.base;
-    // One invalid byte becomes three.
-    let repairable = converted;
-    while (repairable > 0 && (after[repairable - 1]! - before) * 3 > layout.inputSize) repairable--;
-    const size = repairable === converted ? consumed : repairable === 0 ? 0 : after[repairable - 1]! - before;
-    const original = Buffer.from(memory.subarray(input.from, input.from + size));
-    const text = this.#toUtf8(original);
-    text.copy(memory, layout.input);
-    arena.owner = undefined;
-    words[CFG.flags]! &= ~FLAG.listRagged;
-    words[CFG.maxField] = NO_LIMIT;
-    words[CFG.maxRecord] = NO_LIMIT;
-    const fitted = arena.loops.csv(layout.input, layout.input + text.length, out, outLimit, slot, converted + 1, 1);
-    if (fitted < converted) {
-      // Blank records after the last converted one are not consumed, so their lines are not counted.
-      const end = fitted === 0 ? layout.input : (words[afterAt + fitted - 1]! + words[CFG.inBase]!) >>> 0;
-      words[RES.lines] = countLines(memory, layout.input, end);
-    }
-    words.set(after.subarray(0, fitted), afterAt);
-    while ((slab.ragged.at(-1)?.index ?? -1) >= slab.count + fitted) slab.ragged.pop();
-    for (let i = 0; i < fitted && !this.#options.decode; i++) {
-      if (isUtf8(original.subarray(i === 0 ? 0 : after[i - 1]! - before, after[i]! - before))) continue;
-      slab.invalid += 1;
-      slab.firstInvalid ??= this.#locateInvalid(slab.count + i, original);
-    }
-    return fitted;
   }
 
   /** The next record is too large for the arena, so buffer input until its end is found. */
@@ -369,15 +252,11 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     }
     if (end <= 0) return undefined;
     const raw = bytes.subarray(0, end);
-    const record = convertRecord(this.#toUtf8(raw), this.#loop!);
-    const slab = this.#newSlab();
-    this.#invalidHeader = undefined;
-    if (this.#isInvalid(raw)) {
-      slab.invalid += 1;
-      slab.firstInvalid ??= this.#locateInvalid(0, raw);
-    }
+    const record = this.#convertOne(raw);
+    if (this.#validatesUtf8 && !isUtf8(raw)) throw this.#fail(this.#invalidUtf8(raw, 0));
+    const slab = new SlabBuilder(input.offset);
     slab.add(1, record.json.length, record.short, record.long);
-    if (this.#options.listRagged === true && record.short + record.long > 0) {
+    if (this.#loop.listRagged && record.short + record.long > 0) {
       const { offset, line } = input;
       const text = Buffer.from(raw.subarray(0, withoutDelimiter(raw, 0, end, this.#dialect)));
       slab.ragged.push({ index: 0, fields: record.fields, offset, line, raw: text });
@@ -385,6 +264,14 @@ export class CsvToJson implements RecordReader<CsvSlab> {
     input.consume(end, countLines(raw, 0, end));
     this.#scanner = undefined;
     return slab.finishOne(record.json, end);
+  }
+
+  #convertOne(record: Buffer): ConvertedRecord {
+    try {
+      return convertRecord(record, this.#loop);
+    } catch (error) {
+      throw this.#failWithin(error, record);
+    }
   }
 
   #scan(scanner: CsvScanner, bytes: Buffer): number {
@@ -406,6 +293,7 @@ export class CsvToJson implements RecordReader<CsvSlab> {
       quoted: memory[at] === this.#dialect.quote,
     };
     if (status === STATUS.unterminatedQuote) this.#fail(new RecordError("unterminated_quote", location));
+    else if (status === STATUS.backslashQuote) this.#fail(new RecordError("backslash_quote", location));
     else if (status === STATUS.fieldTooLong) {
       this.#fail(new RecordError("field_too_long", { ...location, limit: this.#limits.maxFieldBytes }));
     } else this.#fail(new RecordError("record_too_long", { ...location, limit: this.#limits.maxRecordBytes }));
@@ -413,27 +301,19 @@ export class CsvToJson implements RecordReader<CsvSlab> {
 
   /** Records an error within `bytes`, which start at the input's offset. */
   #failWithin(error: unknown, bytes: Buffer): unknown {
-    if (!isRecordError(error)) return error;
+    return isRecordError(error) ? this.#fail(this.#located(error, bytes)) : error;
+  }
+
+  /** Gives an error within `bytes`, which start at the input's offset, its absolute offset and line. */
+  #located(error: RecordError, bytes: Buffer): RecordError {
     const { offset, line } = this.#input;
-    return this.#fail(error.moved(offset, line === undefined ? undefined : line + countLines(bytes, 0, error.offset)));
+    return error.moved(offset, line === undefined ? undefined : line + countLines(bytes, 0, error.offset));
   }
 
   #fail(failure: RecordError): RecordError {
     this.#failure = failure;
     return failure;
   }
-}
-
-function dialectOf(options: CsvToJsonOptions, separator: number | undefined): ResolvedDialect {
-  const { quote, escape: escapeByte, delimiter, nullMarker, backslashNull = false } = options;
-  return resolveDialect({
-    ...(separator === undefined ? {} : { separator }),
-    ...(quote === undefined ? {} : { quote }),
-    ...(escapeByte === undefined ? {} : { escape: escapeByte }),
-    ...(delimiter === undefined ? {} : { delimiter }),
-    ...(nullMarker === undefined ? {} : { nullMarker }),
-    backslashNull,
-  });
 }
 
 function limitOf(name: string, bytes: number): number {

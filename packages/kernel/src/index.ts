@@ -2,9 +2,8 @@
  * Byte loops for CSV conversion, record splitting, JSON string escaping and field lookup, implemented in WebAssembly
  * SIMD with a JavaScript fallback.
  */
-export { type BomEncoding, detectBom } from "./bom.ts";
 export type { CsvDialect } from "./csv-dialect.ts";
-export { type CsvHeader, detectSeparator, parseCsvHeader, uniqueNames } from "./csv-header.ts";
+export { type CsvCell, type CsvRecord, readCsvRecords } from "./csv-records.ts";
 export type { CsvSlab, RaggedRow } from "./csv-slab.ts";
 export { CsvToJson, type CsvToJsonOptions } from "./csv-to-json.ts";
 export { type Engine, simdAvailable } from "./engine.ts";
@@ -48,3 +47,4 @@ export {
 } from "./records.ts";
 export type { OversizeRecord, SplitSlab } from "./split-slab.ts";
 export { RecordSplitter, type RecordSplitterOptions } from "./splitter.ts";
+export { uniqueNames } from "./unique-names.ts";

@@ -50,6 +50,8 @@ export const CFG = {
   nullLength: 53,
   /** CSV: 1 if an unquoted `\N` is null too. */
   backslashNull: 54,
+  /** CSV reader: the number of empty surplus fields that a row may have without being ragged. */
+  trailingFields: 55,
 } as const;
 
 /** Bits of `CFG.flags`. */
@@ -70,6 +72,14 @@ export const FLAG = {
   plainNames: 64,
   /** CSV reader: a field with text after its closing quote is read as written. */
   keepStrayQuotes: 128,
+  /** CSV reader: spaces at the start of a field are skipped. */
+  skipLeadingSpaces: 256,
+  /** CSV reader: unquoted spaces at the end of a field are dropped. */
+  trimTrailingSpaces: 512,
+  /** CSV reader: a row of separators and spaces becomes a record of length 0. */
+  markEmptyRows: 1024,
+  /** CSV reader: stop at a field that has text after a closing `\"`. */
+  rejectBackslashQuotes: 2048,
 } as const;
 
 /** Address of the delimiter (at most 16 bytes). */
@@ -97,6 +107,7 @@ export const STATUS = {
   unterminatedQuote: 3,
   fieldTooLong: 4,
   recordTooLong: 5,
+  backslashQuote: 6,
 } as const;
 
 /** Flag in the size of a piece: it refers to the text buffer instead of the source. */

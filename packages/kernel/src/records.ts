@@ -63,8 +63,10 @@ export type RecordErrorKind =
   | "field_too_long"
   /** A record is longer than `maxRecordBytes`. `offset` is that of its first byte. */
   | "record_too_long"
-  /** The first bytes are the byte-order mark of UTF-16. `offset` is 0. */
-  | "utf16";
+  /** A CSV record is not UTF-8. `offset` is that of the record's first line with an invalid byte. */
+  | "invalid_utf8"
+  /** A CSV field has text after a closing `\"`; see `rejectBackslashQuotes`. `offset` is that of the opening quote. */
+  | "backslash_quote";
 
 interface ErrorLocation {
   readonly offset: number;
@@ -120,7 +122,9 @@ function describe(kind: RecordErrorKind, at: ErrorLocation): string {
         : `The field at ${where} is longer than ${at.limit} bytes`;
     case "record_too_long":
       return `The record at ${where} is longer than ${at.limit} bytes`;
-    case "utf16":
-      return "The input begins with a UTF-16 byte-order mark; convert it to UTF-8";
+    case "invalid_utf8":
+      return `The text at ${where} is not valid UTF-8`;
+    case "backslash_quote":
+      return `The quoted field that opens at ${where} escapes a quote with a backslash`;
   }
 }

@@ -13,8 +13,6 @@ export interface RecordSplitterOptions {
   readonly dropCr?: boolean;
   /** Skip empty records (after `dropCr`); default false. */
   readonly skipEmpty?: boolean;
-  /** Drop a UTF-8 byte-order mark at offset 0; default false. */
-  readonly dropBom?: boolean;
   /** Maximum record size in bytes without its delimiter; default 64 MiB. Memory use stays below about twice that. */
   readonly maxRecordBytes?: number;
   /**
@@ -36,7 +34,6 @@ const WINDOW = 128 * 1024;
 const LF = Buffer.from("\n");
 const NONE = new Uint32Array(0);
 const EMPTY = Buffer.alloc(0);
-const BOM = Buffer.of(0xef, 0xbb, 0xbf);
 
 /**
  * Splits bytes at a delimiter, which is optional after the last record. Slabs are views of the input chunks; only
@@ -69,7 +66,6 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   #oversizeEnd = -1;
   /** The oversize record that is being discarded. */
   #skipped: { readonly offset: number; readonly head: Buffer } | undefined;
-  #bomPending: boolean;
   #ended = false;
   #offset: number;
   #failure: RecordError | undefined;
@@ -87,7 +83,6 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     this.#reportOversize = options.onOversize === "report";
     this.#offset = offset;
     this.#fed = offset;
-    this.#bomPending = options.dropBom === true && offset === 0;
     this.#arena = arena;
   }
 
@@ -125,7 +120,6 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#next < this.#starts.length) return this.#slice(Math.max(1, max));
-      if (this.#bomPending && !this.#resolveBom()) return undefined;
       const chunk = this.#chunk;
       if (chunk === undefined) return this.#ended ? this.#last() : undefined;
       if (this.#oversizeEnd >= 0) {
@@ -329,31 +323,5 @@ export class RecordSplitter implements RecordReader<SplitSlab> {
   #emit(slab: SplitSlab): SplitSlab {
     this.#offset = slab.offset;
     return slab;
-  }
-
-  /** Handles a byte-order mark. Returns false if more input is needed to decide. */
-  #resolveBom(): boolean {
-    if (this.#carry.length > 0 && (this.#chunk !== undefined || this.#ended)) {
-      const rest = this.#chunk?.subarray(this.#at, this.#end) ?? EMPTY;
-      const joined = Buffer.concat([this.#carry.bytes, rest]);
-      this.#carry.clear();
-      this.#chunk = joined;
-      this.#at = 0;
-      this.#end = joined.length;
-      this.#base = this.#fed - joined.length;
-    }
-    if (this.#chunk === undefined) return this.#ended;
-    const bytes = this.#chunk.subarray(this.#at, this.#end);
-    if (bytes.length < BOM.length && !this.#ended && BOM.subarray(0, bytes.length).equals(bytes)) {
-      this.#carry.append(bytes, 0, bytes.length);
-      this.#chunk = undefined;
-      return false;
-    }
-    this.#bomPending = false;
-    if (bytes.subarray(0, BOM.length).equals(BOM)) {
-      this.#at += BOM.length;
-      this.#offset += BOM.length;
-    }
-    return true;
   }
 }

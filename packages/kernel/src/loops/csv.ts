@@ -5,6 +5,7 @@ const LF = 10;
 const CR = 13;
 const SPACE = 32;
 const QUOTE = 34;
+const BACKSLASH = 92;
 const LETTER_L = 108;
 
 const PLAIN = 0;
@@ -54,6 +55,14 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
+  function isEmptyRow(from: number, to: number, separator: number, quote: number): boolean {
+    for (let p = from; p < to; p++) {
+      const c = memory[p]!;
+      if (c !== separator && (c !== SPACE || c === quote)) return false;
+    }
+    return true;
+  }
+
   /** Returns the end of the output, which exceeds `outLimit` if the text does not fit. */
   function writeVerbatim(from: number, to: number, out: number, outLimit: number): number {
     let o = out;
@@ -88,6 +97,9 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
     const first = memory[DELIMITER]!;
     const raggedEnd = words[CFG.raggedEnd]!;
     const dropCr = (flags & FLAG.dropCr) !== 0;
+    const skipsLeading = (flags & FLAG.skipLeadingSpaces) !== 0;
+    const trimsTrailing = (flags & FLAG.trimTrailingSpaces) !== 0;
+    const maxFields = words[CFG.keyCount]! + words[CFG.trailingFields]!;
     let ragged = words[CFG.ragged]!;
     classify(separator, first);
 
@@ -134,6 +146,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
       let key = keys;
       let fields = 0;
       let surplus = false;
+      let hasSurplusText = false;
       let fieldStart = p;
       let ended = false;
       let full = false;
@@ -142,6 +155,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
       // The next fragment begins with a closing quote. After a null, that byte becomes its last letter.
       let nullEnd = 0;
       for (;;) {
+        while (skipsLeading && memory[p] === SPACE && !(first === SPACE && delimited(p, inEnd, delimiterLength))) p++;
         fieldStart = p;
         const fieldOut = o;
         if (o > outLimit) {
@@ -190,7 +204,7 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
             }
           }
           if (open || full) break;
-          if ((flags & FLAG.keepStrayQuotes) !== 0) quoteEnd = p;
+          quoteEnd = p;
         }
         for (;;) {
           while (o <= outLimit && classes[(c = memory[p]!)] === PLAIN) {
@@ -220,17 +234,31 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
           }
           p++;
         }
-        if (!full && quoteEnd !== 0 && !isBlank(quoteEnd, p - cr)) {
-          o = writeVerbatim(fieldStart, p - cr, valueOut, outLimit);
-          full = o > outLimit;
-        }
         if (full) break;
-        if (p - cr - fieldStart > maxField && (p < inEnd || final !== 0)) {
+        let textEnd = p - cr;
+        // A closing quote ends this scan, so quoted spaces stay.
+        if (trimsTrailing) for (; textEnd > fieldStart && memory[textEnd - 1] === SPACE; textEnd--) o--;
+        // In an incomplete field, the last bytes may be the start of the delimiter.
+        const isComplete = p < inEnd || final !== 0;
+        if (quoteEnd !== 0 && !isBlank(quoteEnd, textEnd)) {
+          if ((flags & FLAG.rejectBackslashQuotes) !== 0 && memory[quoteEnd - 2] === BACKSLASH && isComplete) {
+            status = STATUS.backslashQuote;
+            break;
+          }
+          if ((flags & FLAG.keepStrayQuotes) !== 0) {
+            o = writeVerbatim(fieldStart, textEnd, valueOut, outLimit);
+            full = o > outLimit;
+            if (full) break;
+          }
+        }
+        if (p - cr - fieldStart > maxField && isComplete) {
           status = STATUS.fieldTooLong;
           break;
         }
-        if (surplus) o = fieldOut;
-        else if (isNull(fieldStart, p - cr - fieldStart)) {
+        if (surplus) {
+          if (o !== fieldOut) hasSurplusText = true;
+          o = fieldOut;
+        } else if (isNull(fieldStart, textEnd - fieldStart)) {
           if (nullEnd !== 0) memory[nullEnd] = LETTER_L;
           o = nullEnd = valueOut - 1 + memory.write("nul", valueOut - 1, "latin1");
         }
@@ -254,33 +282,39 @@ export function createCsvLoop(memory: Buffer, words: Uint32Array) {
         status = STATUS.recordTooLong;
         break;
       }
-      if (key !== keysEnd && (flags & FLAG.fillShort) !== 0) {
-        for (let missing = key; missing < keysEnd && o <= outLimit; missing += 8) {
-          let from = words[missing >> 2]!;
-          const to = from + words[(missing >> 2) + 1]!;
-          while (from < to) memory[o++] = memory[from++]!;
+      if ((flags & FLAG.markEmptyRows) !== 0 && isEmptyRow(recordStart, p - cr, separator, quote)) {
+        memory[recordOut] = LF;
+        o = recordOut + 1;
+      } else {
+        if (key !== keysEnd && (flags & FLAG.fillShort) !== 0) {
+          for (let missing = key; missing < keysEnd && o <= outLimit; missing += 8) {
+            let from = words[missing >> 2]!;
+            const to = from + words[(missing >> 2) + 1]!;
+            while (from < to) memory[o++] = memory[from++]!;
+          }
+          if (o > outLimit) {
+            status = STATUS.outputFull;
+            break;
+          }
         }
-        if (o > outLimit) {
-          status = STATUS.outputFull;
-          break;
-        }
-      }
-      memory[o] = QUOTE;
-      memory[o + 1] = 125;
-      memory[o + 2] = LF;
-      o += 3;
-      if (nullEnd !== 0) memory[nullEnd] = LETTER_L;
-      if (surplus || key !== keysEnd) {
-        if (surplus) long++;
-        else short++;
-        if ((flags & FLAG.listRagged) !== 0) {
-          const at = ragged >> 2;
-          words[at] = n;
-          words[at + 1] = recordStart - inBase;
-          words[at + 2] = p - inBase;
-          words[at + 3] = fields;
-          words[at + 4] = recordLines;
-          ragged += 20;
+        memory[o] = QUOTE;
+        memory[o + 1] = 125;
+        memory[o + 2] = LF;
+        o += 3;
+        if (nullEnd !== 0) memory[nullEnd] = LETTER_L;
+        if (!hasSurplusText && fields <= maxFields) surplus = false;
+        if (surplus || key !== keysEnd) {
+          if (surplus) long++;
+          else short++;
+          if ((flags & FLAG.listRagged) !== 0) {
+            const at = ragged >> 2;
+            words[at] = n;
+            words[at + 1] = recordStart - inBase;
+            words[at + 2] = p - inBase;
+            words[at + 3] = fields;
+            words[at + 4] = recordLines;
+            ragged += 20;
+          }
         }
       }
       p += delimiterLength;
