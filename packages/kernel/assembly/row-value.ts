@@ -5,6 +5,7 @@ import {
   BACKSLASH_N,
   CFG_BACKSLASH_NULL,
   CFG_DELIMITER_LENGTH,
+  CFG_KEY_COUNT,
   CFG_NULL_LENGTH,
   CFG_QUOTE,
   CFG_SEPARATOR,
@@ -14,6 +15,7 @@ import {
   NO_MARKER,
   NULL_MARKER,
   QUOTE,
+  SPACE,
 } from "./layout";
 
 export const LONE_SURROGATE: u32 = 4;
@@ -29,6 +31,8 @@ export let quote: u32 = 0;
 export let delimiterLength: usize = 0;
 export let nullLength: usize = 0;
 export let plainLines = true;
+let quotesSpaces = false;
+export let quotesAnySeparator = false;
 export let outLimit: usize = 0;
 // The reason why the last value was rejected.
 export let valueReason: u32 = 0;
@@ -38,6 +42,8 @@ export function setDialect(limit: usize): void {
   quote = load<u32>(CFG_QUOTE);
   delimiterLength = load<u32>(CFG_DELIMITER_LENGTH);
   nullLength = load<u32>(CFG_NULL_LENGTH);
+  quotesSpaces = nullLength != NO_MARKER && quote != NO_BYTE;
+  quotesAnySeparator = quotesSpaces && load<u32>(CFG_KEY_COUNT) == 1;
   plainLines = true;
   for (let i: usize = 0; i < delimiterLength; i++) {
     const c: u32 = load<u8>(DELIMITER + i);
@@ -80,6 +86,28 @@ function matchesNullMarker(start: usize, o: usize): bool {
   if (o - start != nullLength || (nullLength == 0 && quote == NO_BYTE)) return false;
   for (let i: usize = 0; i < nullLength; i++) if (load<u8>(start + i) != load<u8>(NULL_MARKER + i)) return false;
   return true;
+}
+
+function isSpaces(start: usize, o: usize): bool {
+  for (let p = start; p < o; p++) if (<u32>load<u8>(p) != SPACE) return false;
+  return o > start;
+}
+
+// Whether [start, o) has a comma, semicolon, tab or pipe.
+function hasCommonSeparator(start: usize, o: usize): bool {
+  for (let p = start; p < o; p++) {
+    const c: u32 = load<u8>(p);
+    if (c == 44 || c == 59 || c == 9 || c == 124) return true;
+  }
+  return false;
+}
+
+// Whether a reader that skips empty rows and detects the separator could misread the unquoted field in [start, o).
+// @ts-ignore: decorator
+@inline
+function misleadsDetection(start: usize, o: usize): bool {
+  if (!quotesSpaces) return false;
+  return (<u32>load<u8>(start) == SPACE && isSpaces(start, o)) || (quotesAnySeparator && hasCommonSeparator(start, o));
 }
 
 // Writes one value, quoted if necessary. Returns the end address, REJECT or FULL.
@@ -139,7 +167,7 @@ export function writeValue(p: usize, end: usize, o: usize): usize {
     store<u8>(o++, <u8>c);
     if (o > outLimit) return FULL;
   }
-  if (!quoted && (matchesNullMarker(start, o) || (!plainLines && overlapsDelimiter(start, o)))) {
+  if (!quoted && (matchesNullMarker(start, o) || misleadsDetection(start, o) || (!plainLines && overlapsDelimiter(start, o)))) {
     o = openQuote(start, o);
     if (o == REJECT) return REJECT;
     quoted = true;

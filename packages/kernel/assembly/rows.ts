@@ -20,6 +20,7 @@ import {
   RES_SHORT,
   RES_STATUS,
   RES_WRITTEN,
+  SPACE,
   STATUS_INPUT_USED,
   STATUS_OUTPUT_FULL,
   STRIDE,
@@ -33,6 +34,7 @@ import {
   outLimit,
   plainLines,
   quote,
+  quotesAnySeparator,
   REJECT,
   separator,
   setDialect,
@@ -229,7 +231,7 @@ function endRow(rowOut: usize, o: usize): usize {
 }
 
 // Single-pass fast path for an object whose members are exactly the columns, in order. Returns MISS otherwise, and
-// `walk` takes over. Requires a line delimiter and plain column names.
+// `walk` takes over. Requires a line delimiter and plain column names, and looks only for the dialect's own separator.
 function writeOrdered(p: usize, end: usize, o: usize): usize {
   const rowOut = o;
   const separators = i8x16.splat(<i8>separator);
@@ -266,7 +268,7 @@ function writeOrdered(p: usize, end: usize, o: usize): usize {
       if (<u32>load<u8>(p) == QUOTE) {
         p++;
         if (o > outLimit) return FULL;
-        if (o - valueOut == nullLength) o = writeValue(value, p, valueOut);
+        if (o - valueOut == nullLength || <u32>load<u8>(value, 1) == SPACE) o = writeValue(value, p, valueOut);
       } else {
         p = scanString(p, end);
         if (p == MALFORMED) return MISS;
@@ -307,7 +309,7 @@ export function rows(count: u32, slots: usize, out: usize, limit: usize): u32 {
   table = columns + (<usize>columnCount << 3);
   tableMask = load<u32>(CFG_MAX_FIELD) - 1;
   setDialect(limit);
-  const ordered = plainLines && (flags & FLAG_PLAIN_NAMES) != 0;
+  const ordered = plainLines && !quotesAnySeparator && (flags & FLAG_PLAIN_NAMES) != 0;
   scratch = load<u32>(CFG_SCRATCH);
   path = scratch + <usize>columnCount * COLUMN_SCRATCH;
   lengths = path + MAX_PATH + 64;

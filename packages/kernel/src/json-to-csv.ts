@@ -1,5 +1,6 @@
 import { type Arena, privateArena } from "./arena.ts";
-import { type CsvDialect, configureNullMarker, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
+import { type CsvDialect, configureNullMarker, NO_BYTE, type ResolvedDialect, resolveDialect } from "./csv-dialect.ts";
+import { readCsvRecords } from "./csv-records.ts";
 import { arenaOf, type Engine } from "./engine.ts";
 import { jsonColumns } from "./json-columns.ts";
 import { CFG, DELIMITER, FLAG, Layout, RES, SLOT_STRIDE } from "./layout.ts";
@@ -70,6 +71,9 @@ const SLACK = 64;
  * Converts JSON objects to CSV rows with fixed columns. Strings are unescaped, null and missing values become
  * `nullMarker`, and other values keep their JSON text. A field is quoted if it contains the separator, quote, CR, LF or
  * delimiter, or if it is empty and the only field.
+ *
+ * With a `nullMarker`, a string of spaces is quoted too, and so is an only field that contains a comma, semicolon, tab or
+ * pipe. A reader would otherwise take them for an empty row or for several columns.
  */
 export class JsonToCsv {
   readonly columns: readonly string[];
@@ -291,12 +295,16 @@ const REASONS: readonly (CsvRejectionReason | undefined)[] = Object.entries({
   [],
 );
 
+/** Column names from which a reader would detect another separator, a title, or spaces to trim. */
+const MISLEADING_NAME = /^$|^ | $|[,;\t|]/;
+
 /**
- * Encodes the header row, including its delimiter.
+ * Encodes the header row, including its delimiter. With a `nullMarker`, it also quotes a name that is empty, starts or
+ * ends with a space, or contains a comma, semicolon, tab or pipe.
  * @throws RangeError if a name needs quotes and quoting is disabled.
  */
 export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialect, "escape"> = {}): Buffer {
-  const { nullMarker: _, ...plain } = dialect;
+  const { nullMarker, ...plain } = dialect;
   const writer = new JsonToCsv({ ...plain, columns: columns.map((_, index) => String(index)), engine: "js" });
   const object = Buffer.from(`{${columns.map((name, index) => `"${index}":${JSON.stringify(name)}`).join(",")}}`);
   const rows = writer.encode({
@@ -306,6 +314,20 @@ export function csvHeaderRow(columns: readonly string[], dialect: Omit<CsvDialec
     count: 1,
   });
   const rejection = rows.rejected[0];
-  if (rejection === undefined) return rows.bytes;
-  throw new RangeError(`The column names cannot be written as a CSV row: ${rejection.reason}`);
+  if (rejection !== undefined) {
+    throw new RangeError(`The column names cannot be written as a CSV row: ${rejection.reason}`);
+  }
+  return nullMarker === undefined ? rows.bytes : quoteMisleadingNames(rows.bytes, plain);
+}
+
+function quoteMisleadingNames(header: Buffer, dialect: CsvDialect): Buffer {
+  const { separator, quote, delimiter } = resolveDialect(dialect);
+  if (quote === NO_BYTE) return header;
+  const mark = String.fromCharCode(quote);
+  const [record] = readCsvRecords(header, { ...dialect, skipLeadingSpaces: false, trimTrailingSpaces: false }, true);
+  // A name that is not quoted yet contains no quote, so nothing needs doubling.
+  const fields = record!.cells.map(({ value, written }) =>
+    value === written && MISLEADING_NAME.test(value) ? mark + value + mark : written,
+  );
+  return Buffer.concat([Buffer.from(fields.join(String.fromCharCode(separator))), delimiter]);
 }

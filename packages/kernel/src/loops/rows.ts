@@ -26,12 +26,14 @@ const QUOTE = 34;
 const BACKSLASH = 92;
 const LF = 10;
 const CR = 13;
+const SPACE = 32;
 const COMMA = 44;
 const COLON = 58;
 const LETTER_N = 110;
 const OPEN = 123;
 const CLOSE = 125;
 const NO_BYTE = 256;
+const COMMON_SEPARATORS: ReadonlySet<number> = new Set(Buffer.from(",;\t|"));
 /** Sentinels returned instead of a position. */
 const REJECT = -1;
 const FULL = -2;
@@ -233,6 +235,16 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
     return true;
   }
 
+  /** Whether a reader that skips empty rows and detects the separator could misread the unquoted field in [start, o). */
+  function misleadsDetection(start: number, o: number): boolean {
+    if (nullLength === NO_MARKER || quote === NO_BYTE) return false;
+    let p = start;
+    while (p < o && memory[p] === SPACE) p++;
+    if (p === o) return o > start;
+    if (columnCount === 1) for (; p < o; p++) if (COMMON_SEPARATORS.has(memory[p]!)) return true;
+    return false;
+  }
+
   /** Writes one value, quoted if necessary. Returns the end position, REJECT or FULL. */
   function writeValue(p: number, end: number, o: number): number {
     if (memory[p] === LETTER_N && nullLength !== NO_MARKER) return writeNull(o);
@@ -269,7 +281,10 @@ export function createRowsLoop(memory: Buffer, words: Uint32Array) {
       memory[o++] = c;
       if (o > outLimit) return FULL;
     }
-    if (!quoted && (matchesNullMarker(start, o) || (!plainLines && overlapsDelimiter(start, o)))) {
+    if (
+      !quoted &&
+      (matchesNullMarker(start, o) || misleadsDetection(start, o) || (!plainLines && overlapsDelimiter(start, o)))
+    ) {
       o = openQuote(start, o);
       if (o < 0) return o;
       quoted = true;
