@@ -40,8 +40,15 @@ describe.each([
     for (let i = 0; i < 1000; i++) {
       const keys = new CsvKeys(random.pick([["a"], ["a", "a name of a column that is longer than that", "c"]]));
       const limits = { maxFieldBytes: 1000, maxRecordBytes: 1000 };
-      const dialect = resolveDialect(random.chance(0.5) ? {} : { delimiter: Buffer.from("b'"), escape: 92 });
-      configureCsv(arena, { ...limits, dialect, keys, fillShort: random.chance(0.5), listRagged: false });
+      const dialect = resolveDialect(
+        random.pick([
+          {},
+          { delimiter: Buffer.from("b'"), escape: 92 },
+          { skipLeadingSpaces: true, trimTrailingSpaces: true },
+        ]),
+      );
+      const rules = { fillShort: random.chance(0.5), markEmptyRows: random.chance(0.5), listRagged: false };
+      configureCsv(arena, { ...limits, ...rules, dialect, keys });
       words[CFG.ragged] = layout.ragged;
       const end = layout.input + text(random).copy(memory, layout.input);
       const status = guarded(arena, random, keys.slack, (out, outLimit) => {

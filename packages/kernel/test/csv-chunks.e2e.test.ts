@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { CsvToJson } from "../src/csv-to-json.ts";
 import { escapeJsonStrings } from "../src/json-strings.ts";
-import { bytes, ENGINES, readAll, recordsOf, texts } from "./support.ts";
+import { bytes, ENGINES, readAll, readWithHeader, recordsOf, texts } from "./support.ts";
 
 const MIB = 1024 * 1024;
 
@@ -13,24 +13,24 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     const all = Buffer.from(text);
     for (let at = 0; at <= all.length; at++) {
       const pieces = [all.subarray(0, at), all.subarray(at)].map((piece) => Buffer.from(piece));
-      expect(readAll(new CsvToJson({ engine }), pieces).slabs.flatMap(recordsOf)).toEqual(lines);
+      expect(readWithHeader({ engine }, pieces).slabs.flatMap(recordsOf)).toEqual(lines);
     }
   });
 
   it("returns at most the requested count and fills slabs across windows", () => {
     const rows = Array.from({ length: 20_000 }, (_, i) => `${i},some text to make the row longer`).join("\n");
-    const { slabs } = readAll(new CsvToJson({ engine }), [bytes(`id,text\n${rows}\n`)], 1000);
+    const { slabs } = readWithHeader({ engine }, [bytes(`id,text\n${rows}\n`)], 1000);
     expect(slabs.map((slab) => slab.count)).toEqual(Array.from({ length: 20 }, () => 1000));
     expect(slabs.every((slab) => slab.contiguous)).toBe(true);
   });
 
   it("reports a resumable offset after each record", () => {
     const all = Buffer.from(text);
-    const slab = readAll(new CsvToJson({ engine }), [Buffer.from(all)]).slabs[0]!;
+    const slab = readWithHeader({ engine }, [Buffer.from(all)]).slabs[0]!;
     expect(slab.offset).toBe(slab.offsetAfter(2));
     for (let i = 0; i < slab.count; i++) {
       const offset = slab.offsetAfter(i);
-      const rest = new CsvToJson({ engine, offset, header: false, columns: ["id", "note"] });
+      const rest = new CsvToJson({ engine, offset, columns: ["id", "note"] });
       const more = readAll(rest, [Buffer.from(all.subarray(offset))]).slabs;
       expect(more.flatMap(recordsOf)).toEqual(lines.slice(i + 1));
       expect(more.at(-1)?.offset ?? offset).toBe(all.length);
@@ -39,7 +39,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
   });
 
   it("buffers a partial record and reports its size", () => {
-    const reader = new CsvToJson({ engine, header: false, columns: ["a"] });
+    const reader = new CsvToJson({ engine, columns: ["a"] });
     reader.feed(bytes("1\n2"));
     expect(recordsOf(reader.take(10)!)).toEqual(['{"a":"1"}']);
     expect(reader.take(10)).toBeUndefined();
@@ -51,15 +51,15 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
   });
 
   it("reads a part of the buffer that it is given", () => {
-    const reader = new CsvToJson({ engine });
-    reader.feed(bytes("XXa\n1\nXX"), 2, 6);
+    const reader = new CsvToJson({ engine, columns: ["a"] });
+    reader.feed(bytes("XX1\nXX"), 2, 4);
     expect(recordsOf(reader.take(10)!)).toEqual(['{"a":"1"}']);
     expect(reader.take(10)).toBeUndefined();
-    expect(reader.offset).toBe(4);
+    expect(reader.offset).toBe(2);
   });
 
   it("rejects a chunk before the last one is used up, and after the end", () => {
-    const reader = new CsvToJson({ engine });
+    const reader = new CsvToJson({ engine, columns: ["a"] });
     reader.feed(bytes("a\n1\n"));
     expect(() => reader.feed(bytes("2\n"))).toThrow(TypeError);
     reader.end();
@@ -72,7 +72,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
     const all = Buffer.from(`a,b\n1,2\n"${large}","${"\x01".repeat(MIB / 8)}"\n\n3,4\n"${large}",5`);
     const pieces: Buffer[] = [];
     for (let at = 0; at < all.length; at += 300_001) pieces.push(Buffer.from(all.subarray(at, at + 300_001)));
-    const { slabs } = readAll(new CsvToJson({ engine }), pieces);
+    const { slabs } = readWithHeader({ engine }, pieces);
     const rows = slabs.flatMap(recordsOf).map((line) => JSON.parse(line) as { a: string; b: string });
     expect(rows.map(({ a, b }) => [a.length, b.length])).toEqual([
       [1, 1],
@@ -85,10 +85,10 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
   });
 
   it("lets several readers and loops share the kernel", () => {
-    const readers = [0, 1, 2].map(() => new CsvToJson({ engine }));
+    const readers = [0, 1, 2].map((which) => new CsvToJson({ engine, columns: ["id", `r${which}`] }));
     const actual: string[][] = [[], [], []];
     const rows = Array.from({ length: 3000 }, (_, i) => `${i},"text, ${i}"`);
-    const all = readers.map((_, which) => bytes(`id,r${which}\n${rows.join("\n")}\n`));
+    const all = readers.map(() => bytes(`${rows.join("\n")}\n`));
     for (let step = 0; step < 10; step++) {
       readers.forEach((reader, which) => {
         const size = Math.ceil(all[which]!.length / 10);
@@ -112,8 +112,8 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
   });
 
   it("never modifies a returned slab", () => {
-    const reader = new CsvToJson({ engine });
-    reader.feed(bytes(`a\n${"1\n".repeat(10)}`));
+    const reader = new CsvToJson({ engine, columns: ["a"] });
+    reader.feed(bytes(`${"1\n".repeat(10)}`));
     const first = reader.take(5)!;
     const before = recordsOf(first);
     reader.take(5);
@@ -126,7 +126,7 @@ describe.each(ENGINES)("CSV in chunks (%s)", (engine) => {
       sizes.push(size);
       return Buffer.alloc(size);
     };
-    const { slabs } = readAll(new CsvToJson({ engine, allocate }), [bytes("a\n1\n2\n")]);
+    const { slabs } = readWithHeader({ engine, allocate }, [bytes("a\n1\n2\n")]);
     expect(sizes).toEqual([slabs[0]!.bytes.length]);
   });
 });

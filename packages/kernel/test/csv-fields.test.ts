@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { csvLines, ENGINES } from "./support.ts";
+import { CsvToJson } from "../src/csv-to-json.ts";
+import { bytes, csvLines, ENGINES, readAll, recordsOf } from "./support.ts";
 
 describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
   it("keeps keys in column order and every value a string", () => {
@@ -71,8 +72,12 @@ describe.each(ENGINES)("CSV fields become JSON strings (%s)", (engine) => {
     expect(csvLines("a,b\n1,2", { engine })).toEqual(['{"a":"1","b":"2"}']);
   });
 
-  it("returns nothing for empty input, a lone header or blank lines", () => {
-    for (const text of ["", "a,b", "a,b\n", "\n\r\n\n", "\ufeff"]) expect(csvLines(text, { engine })).toEqual([]);
+  it("reads a byte-order mark as text", () => {
+    expect(csvLines("\ufeff1\n", { engine, columns: ["a"] })).toEqual(['{"a":"\ufeff1"}']);
+  });
+
+  it("returns nothing for empty input or blank lines", () => {
+    for (const text of ["", "\n\r\n\n", "\r"]) expect(csvLines(text, { engine, columns: ["a"] })).toEqual([]);
   });
 });
 
@@ -111,5 +116,71 @@ describe.each(ENGINES)("CSV with an escape byte (%s)", (engine) => {
 
   it("is text outside quotes", () => {
     expect(csvLines("a,b\nx\\,y\n", dialect)).toEqual(['{"a":"x\\\\","b":"y"}']);
+  });
+});
+
+describe.each(ENGINES)("spaces around CSV fields (%s)", (engine) => {
+  const both = { skipLeadingSpaces: true, trimTrailingSpaces: true };
+  const values = (text: string, options: object): unknown[] =>
+    csvLines(text, { engine, columns: ["a", "b", "c"], ...options }).flatMap((line) => Object.values(JSON.parse(line)));
+
+  it("are skipped at the start, also before a quote", () => {
+    expect(values('  a b ,  " x,y " ,\tz\n', { skipLeadingSpaces: true })).toEqual(["a b ", " x,y  ", "\tz"]);
+  });
+
+  it("are trimmed at the end, but not inside quotes", () => {
+    expect(values(' a b  ," x "  ,z\t \r\n', { trimTrailingSpaces: true })).toEqual([" a b", " x ", "z\t"]);
+  });
+
+  it("are removed before the null marker is compared", () => {
+    expect(values('  , "" , \\N \n', { ...both, nullMarker: "", backslashNull: true })).toEqual([null, "", null]);
+  });
+
+  it("are removed around a field with stray quotes", () => {
+    expect(values(' "q" z , "p" ,\n', { ...both, keepStrayQuotes: true })).toEqual(['"q" z', "p", ""]);
+  });
+
+  it("stay separators if the separator is a space", () => {
+    expect(values(" a \n", { ...both, separator: 32 })).toEqual(["", "a", ""]);
+  });
+
+  it("may begin the delimiter", () => {
+    expect(values("1, 2,  # 3,4,5", { ...both, delimiter: Buffer.from(" #") })).toEqual(["1", "2", "", "3", "4", "5"]);
+  });
+
+  it("are removed from a record larger than the kernel's areas", () => {
+    const large = "x,\n".repeat(400_000);
+    expect(values(` 1 , "${large}" , 3 \n`, both)).toEqual(["1", large, "3"]);
+  });
+});
+
+describe.each(ENGINES)("a backslash before a closing quote (%s)", (engine) => {
+  const options = { engine, columns: ["a", "b"], rejectBackslashQuotes: true };
+
+  it.each([
+    ["a small record", ""],
+    ["a record larger than the kernel's areas", "x".repeat(1_200_000)],
+  ])("is an error in %s if text follows", (_, filler) => {
+    const text = `1,2\n"${filler}\n","he said \\"hi\\""\n3,4\n`;
+    const { slabs, failure } = readAll(new CsvToJson(options), [bytes(text)]);
+    expect(slabs.flatMap(recordsOf)).toEqual(['{"a":"1","b":"2"}']);
+    expect(failure).toMatchObject({ kind: "backslash_quote", offset: 8 + filler.length, line: 3 });
+  });
+
+  it.each(["\n", "##"])("is valid at the end of a field, at any chunk boundary before %j", (end) => {
+    const text = bytes(`"C:\\dir\\","D:\\" ${end}"a\\""b","\\"${end}`);
+    for (let at = 0; at <= text.length; at++) {
+      const reader = new CsvToJson({ ...options, delimiter: Buffer.from(end) });
+      const { slabs, failure } = readAll(reader, [text.subarray(0, at), text.subarray(at)]);
+      expect(failure).toBeUndefined();
+      expect(slabs.flatMap(recordsOf).map((line): unknown => JSON.parse(line))).toEqual([
+        { a: "C:\\dir\\", b: "D:\\ " },
+        { a: 'a\\"b', b: "\\" },
+      ]);
+    }
+  });
+
+  it("is text by default", () => {
+    expect(csvLines('"a\\"b"\n', { engine, columns: ["a"] })).toEqual([JSON.stringify({ a: 'a\\b"' })]);
   });
 });

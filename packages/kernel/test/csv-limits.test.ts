@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { CsvToJson, type CsvToJsonOptions } from "../src/csv-to-json.ts";
-import { bytes, ENGINES, readAll, recordsOf } from "./support.ts";
+import { CsvToJson } from "../src/csv-to-json.ts";
+import { bytes, type CsvOptions, ENGINES, readWithHeader, recordsOf } from "./support.ts";
 
 const MIB = 1024 * 1024;
 
-function read(pieces: readonly Buffer[], options: CsvToJsonOptions) {
-  const { slabs, failure } = readAll(new CsvToJson(options), pieces);
+function read(pieces: readonly Buffer[], options: CsvOptions) {
+  const { slabs, failure } = readWithHeader(options, pieces);
   return { lines: slabs.flatMap(recordsOf), failure };
 }
 
@@ -18,7 +18,7 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
   });
 
   it("throws the same error again", () => {
-    const reader = new CsvToJson({ engine, header: false, columns: ["a"] });
+    const reader = new CsvToJson({ engine, columns: ["a"] });
     reader.feed(bytes('"x'));
     reader.end();
     const failure = (() => {
@@ -37,7 +37,7 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
     const row = "1,a row of a file with a million of them\n";
     const head = bytes(`id,note\n${row.repeat(8)}9,"open\n`);
     const filler = bytes(row.repeat(Math.ceil((MIB / 4 + 1) / row.length)));
-    const reader = new CsvToJson({ engine, maxFieldBytes: MIB });
+    const reader = new CsvToJson({ engine, columns: ["id", "note"], maxFieldBytes: MIB });
     let fed = 0;
     const feed = (piece: Buffer): void => {
       reader.feed(piece);
@@ -93,19 +93,5 @@ describe.each(ENGINES)("unrecoverable CSV (%s)", (engine) => {
       offset: 4,
       quoted: true,
     });
-  });
-
-  it("applies the limits to the header", () => {
-    expect(read([bytes('a,"b\n1,2\n')], { engine }).failure).toMatchObject({
-      kind: "unterminated_quote",
-      offset: 2,
-      line: 1,
-    });
-    expect(read([bytes("\nabcdefghijk,b\n")], { engine, maxFieldBytes: 10 }).failure).toMatchObject({
-      offset: 1,
-      line: 2,
-    });
-    const auto = { engine, maxFieldBytes: 10, separator: "auto" } as const;
-    expect(read([bytes("abcdefghijk")], auto).failure).toMatchObject({ kind: "field_too_long", offset: 0 });
   });
 });

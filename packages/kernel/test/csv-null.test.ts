@@ -23,7 +23,7 @@ describe.each(ENGINES)("the null marker (%s)", (engine) => {
       const { bytes } = writer.encode(rangesOf(objects));
       // Keys in another order take the general path.
       expect(writer.encode(rangesOf(rows.map(({ a, b, c }) => JSON.stringify({ c, b, a })))).bytes).toEqual(bytes);
-      expect(csvLines(bytes, { ...dialect, header: false, columns: COLUMNS })).toEqual(objects);
+      expect(csvLines(bytes, { ...dialect, columns: COLUMNS })).toEqual(objects);
     });
   });
 

@@ -32,10 +32,10 @@ describe("without WebAssembly SIMD", () => {
     vi.stubGlobal("WebAssembly", wasm);
     const { CsvToJson, simdAvailable } = await import("../src/index.ts");
     expect(simdAvailable()).toBe(false);
-    const reader = new CsvToJson();
-    reader.feed(Buffer.from("a\n1\n"));
+    const reader = new CsvToJson({ columns: ["a"] });
+    reader.feed(Buffer.from("1\n"));
     expect(reader.take(1)!.bytes.toString()).toBe('{"a":"1"}\n');
-    expect(() => new CsvToJson({ engine: "simd" })).toThrow(TypeError);
+    expect(() => new CsvToJson({ engine: "simd", columns: ["a"] })).toThrow(TypeError);
   });
 });
 

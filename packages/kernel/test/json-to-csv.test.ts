@@ -10,6 +10,23 @@ describe.each(ENGINES)("JSON objects to CSV rows (%s)", (engine) => {
     new JsonToCsv({ engine, ...options }).encode(texts(...objects));
   const csv = (options: JsonToCsvOptions, ...objects: readonly string[]) => rows(options, ...objects).bytes.toString();
 
+  it("quotes a string of spaces only with a null marker and a quote", () => {
+    const columns = ["a", "b"];
+    const objects = ['{"a":" ","b":" x "}', '{"b":"\\u0020 ","a":"x;y"}'];
+    expect(csv({ columns, nullMarker: "" }, ...objects)).toBe('" ", x \nx;y,"  "\n');
+    expect(csv({ columns }, ...objects)).toBe(" , x \nx;y,  \n");
+    expect(csv({ columns, nullMarker: "", quote: null }, ...objects)).toBe(" , x \nx;y,  \n");
+  });
+
+  it("quotes any common separator in an only column, with a null marker and a quote", () => {
+    const options = { columns: ["a"], separator: 58 };
+    const objects = ['{"a":"1,5"}', '{"a":"x;y"}', '{"a":"x\\ty"}', '{"a":"|"}', '{"a":[1,2]}', '{"a":"x y"}'];
+    const unquoted = "1,5\nx;y\nx\ty\n|\n[1,2]\nx y\n";
+    expect(csv({ ...options, nullMarker: "" }, ...objects)).toBe('"1,5"\n"x;y"\n"x\ty"\n"|"\n"[1,2]"\nx y\n');
+    expect(csv(options, ...objects)).toBe(unquoted);
+    expect(csv({ ...options, nullMarker: "", quote: null }, ...objects)).toBe(unquoted);
+  });
+
   it("keeps the spelling of numbers, booleans and null", () => {
     expect(
       csv(
@@ -184,6 +201,17 @@ describe("the CSV header row", () => {
     expect(csvHeaderRow([""]).toString()).toBe('""\n');
     expect(csvHeaderRow(["a", "b"], { separator: 9, delimiter: CRLF }).toString()).toBe("a\tb\r\n");
     expect(() => csvHeaderRow(["a,b"], { quote: null })).toThrow(RangeError);
+  });
+
+  it("with a null marker, quotes names that would mislead detection", () => {
+    const names = ["a;b", "t\tt", "p|p", "", " s", "e ", "in side", 'q";', "a,b", "NULL", "ü"];
+    expect(csvHeaderRow(names, { nullMarker: "NULL" }).toString()).toBe(
+      '"a;b","t\tt","p|p",""," s","e ",in side,"q"";","a,b",NULL,ü\n',
+    );
+    const dialect = { nullMarker: "", separator: 59, quote: 39, delimiter: CRLF };
+    expect(csvHeaderRow(["a,b", "c"], dialect).toString()).toBe("'a,b';c\r\n");
+    expect(csvHeaderRow([""], { nullMarker: "" }).toString()).toBe('""\n');
+    expect(csvHeaderRow(["a;b", "", " s"], { nullMarker: "", quote: null }).toString()).toBe("a;b,, s\n");
   });
 });
 

@@ -31,12 +31,8 @@ describe.each(ENGINES)("splitting records (%s)", (engine) => {
     expect(split(["\n\na\n\n\r\nb\n\r"], { engine, skipEmpty: true, dropCr: true })).toEqual(["a", "b"]);
   });
 
-  it("drops a byte-order mark at the start on request, also in pieces", () => {
-    expect(split(["\xef\xbb\xbfa\n"], { engine, dropBom: true })).toEqual(["a"]);
-    expect(split(["\xef", "\xbb", "\xbfa\n\xef\xbb\xbfb"], { engine, dropBom: true })).toEqual(["a", "\xef\xbb\xbfb"]);
-    expect(split(["\xef", "\xbb"], { engine, dropBom: true })).toEqual(["\xef\xbb"]);
+  it("keeps a byte-order mark", () => {
     expect(split(["\xef\xbb\xbfa\n"], { engine })).toEqual(["\xef\xbb\xbfa"]);
-    expect(split(["\xef\xbb\xbfa\n"], { engine, dropBom: true, offset: 5 })).toEqual(["\xef\xbb\xbfa"]);
   });
 
   it.each(["|", "\0", "\r\n", "##", "#a#"])("splits by %j at any chunk boundary", (delimiter) => {

@@ -1,3 +1,5 @@
+import { readCsvRecords } from "../src/csv-records.ts";
+import type { CsvSlab } from "../src/csv-slab.ts";
 import { CsvToJson, type CsvToJsonOptions } from "../src/csv-to-json.ts";
 import type { Engine } from "../src/engine.ts";
 import type { Ranges } from "../src/ranges.ts";
@@ -57,9 +59,35 @@ export function readAll<S extends RecordSlab>(
   return { slabs, failure: undefined };
 }
 
-/** Converts UTF-8 CSV to JSON lines. */
-export function csvLines(text: string | Buffer, options: CsvToJsonOptions = {}): string[] {
-  const { slabs, failure } = readAll(new CsvToJson(options), [Buffer.from(text)]);
+export type CsvOptions = Omit<CsvToJsonOptions, "columns">;
+
+/** Takes the columns from the first record, and reads the rest of the pieces as rows. */
+export function readWithHeader(
+  options: CsvOptions,
+  pieces: readonly Buffer[],
+  max?: number,
+): { slabs: CsvSlab[]; failure: RecordError | undefined } {
+  const whole = Buffer.concat(pieces);
+  const [header] = readCsvRecords(whole, options, true);
+  const { cells, end } = header!;
+  const line = whole.toString("latin1", 0, end).split("\n").length;
+  const reader = new CsvToJson({ ...options, columns: cells.map((cell) => cell.value), offset: end, line });
+  let at = 0;
+  const rest = pieces.map((piece) => {
+    const from = Math.max(0, end - at);
+    at += piece.length;
+    return piece.subarray(from);
+  });
+  return readAll(reader, rest, max);
+}
+
+/** Converts CSV to JSON lines. Without `columns`, the first record names them. */
+export function csvLines(text: string | Buffer, options: Partial<CsvToJsonOptions> = {}): string[] {
+  const { columns } = options;
+  const pieces = [Buffer.from(text)];
+  const { slabs, failure } = columns
+    ? readAll(new CsvToJson({ ...options, columns }), pieces)
+    : readWithHeader(options, pieces);
   if (failure !== undefined) throw failure;
   return slabs.flatMap(recordsOf);
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { resolveDialect } from "../src/csv-dialect.ts";
-import { FirstRecord, SeparatorScan } from "../src/csv-header.ts";
+import { CsvScanner } from "../src/csv-scan.ts";
 import { JsonToCsv } from "../src/json-to-csv.ts";
 
 /** Wraps an array to count element reads. */
@@ -9,39 +9,30 @@ function counting<T extends object>(target: T): { readonly proxy: T; reads: numb
   counter.proxy = new Proxy(target, {
     get(whole, key) {
       if (typeof key === "string" && /^\d+$/.test(key)) counter.reads++;
-      const value: unknown = Reflect.get(whole, key, whole);
-      // The code under test only calls subarray(0), so return the proxy itself.
-      return key === "subarray" ? () => counter.proxy : value;
+      return Reflect.get(whole, key, whole);
     },
   });
   return counter;
 }
 
-describe("a first record that arrives in many pieces", () => {
+describe("a large record that arrives in many pieces", () => {
   const text = Buffer.from(`${Array.from({ length: 2000 }, (_, i) => `column ${i}`).join(";")}\n`);
   const dialect = resolveDialect({ separator: 59 });
 
   /** The total number of reads when the input arrives in chunks of this size. */
-  function readsOf(scan: (bytes: Buffer) => unknown, piece: number): number {
+  function readsOf(scan: (bytes: Buffer) => number, piece: number): number {
     let reads = 0;
     for (let end = piece; ; end += piece) {
       const bytes = counting(text.subarray(0, Math.min(end, text.length)));
       const found = scan(bytes.proxy);
       reads += bytes.reads;
-      if (found !== undefined) return reads;
+      if (found >= 0) return reads;
     }
   }
 
   it("is scanned once for its end", () => {
-    const first = new FirstRecord(dialect, { maxFieldBytes: 100, maxRecordBytes: 1 << 20 });
-    const reads = readsOf((bytes) => first.find(bytes, false), 64);
-    expect(reads).toBeGreaterThan(text.length);
-    expect(reads).toBeLessThan(2 * text.length);
-  });
-
-  it("is scanned once for its separator", () => {
-    const separator = new SeparatorScan(dialect);
-    const reads = readsOf((bytes) => separator.scan(bytes, false), 64);
+    const scanner = new CsvScanner(dialect, { maxFieldBytes: 100, maxRecordBytes: 1 << 20 });
+    const reads = readsOf((bytes) => scanner.scan(bytes, false), 64);
     expect(reads).toBeGreaterThan(text.length);
     expect(reads).toBeLessThan(2 * text.length);
   });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readCsvRecords } from "../../src/csv-records.ts";
 import { CsvToJson, type CsvToJsonOptions } from "../../src/csv-to-json.ts";
 import { isRecordError, type RecordError } from "../../src/records.ts";
 import type { Arenas } from "./arenas.ts";
@@ -9,7 +10,9 @@ export interface CsvCounts {
   inputs: number;
   records: number;
   ragged: number;
-  repaired: number;
+  empty: number;
+  invalid: number;
+  backslash: number;
   unterminated: number;
   tooLong: number;
 }
@@ -67,20 +70,22 @@ export function fuzzCsv(random: Random, arenas: Arenas, counts: CsvCounts): void
     separator: reference.separator.charCodeAt(0),
     quote: reference.quote === undefined ? null : reference.quote.charCodeAt(0),
     delimiter: Buffer.from(reference.delimiter, "latin1"),
-    header: reference.header,
+    columns: reference.columns,
+    ...reference.rules,
     shortRows: reference.short,
     listRagged,
     maxFieldBytes: reference.maxField,
     maxRecordBytes: reference.maxRecord,
     ...(reference.escape === undefined ? {} : { escape: reference.escape.charCodeAt(0) }),
-    ...(reference.columns === undefined ? {} : { columns: reference.columns }),
+    ...(reference.nullMarker === undefined ? {} : { nullMarker: reference.nullMarker }),
   };
   const pieces = randomChunks(random, bytes);
   for (const simd of arenas.hasSimd ? [true, false] : [false]) {
     const arena = random.chance(0.6) ? arenas.small(simd, random) : arenas.get(simd, {});
     try {
       const actual = convert(new CsvToJson(options, arena), random, pieces, listRagged);
-      compare(actual, expected, bytes, listRagged);
+      compare(actual, expected, bytes, reference.columns.length, listRagged);
+      if (!simd) compareRecords(bytes, options, expected);
     } catch (error) {
       const input = { simd, reference, listRagged, pieces: pieces.map((piece) => piece.toString("latin1")) };
       throw new Error(`Differs from the reference: ${JSON.stringify(input)}`, { cause: error });
@@ -88,41 +93,50 @@ export function fuzzCsv(random: Random, arenas: Arenas, counts: CsvCounts): void
   }
   counts.inputs++;
   counts.records += expected.records.length;
-  counts.ragged += expected.records.filter((record) => record.fields !== expected.columns!.length).length;
-  if (hasInvalidUtf8) counts.repaired++;
-  if (expected.openQuote !== undefined) counts.unterminated++;
-  if (expected.tooLong !== undefined) counts.tooLong++;
+  counts.ragged += expected.records.filter((record) => record.isRagged).length;
+  counts.empty += expected.records.filter((record) => record.json === "").length;
+  const hasError = (kind: string): boolean => expected.errors.some((error) => error.includes(kind));
+  if (hasError("invalid_utf8")) counts.invalid++;
+  if (hasError("backslash_quote")) counts.backslash++;
+  if (hasError("unterminated_quote")) counts.unterminated++;
+  if (hasError("too_long")) counts.tooLong++;
+}
+
+/** Compares `readCsvRecords` with the records before the first error. */
+function compareRecords(bytes: Buffer, options: CsvToJsonOptions, { records, errors }: ReferenceResult): void {
+  const actual = readCsvRecords(bytes, options, true);
+  assert.deepEqual(
+    [...(errors.length === 0 ? actual : actual.take(records.length))],
+    records.map(({ start, after, cells }) => ({ start, end: after, cells })),
+  );
 }
 
 function compare(
   actual: ReturnType<typeof convert>,
   expected: ReferenceResult,
   bytes: Buffer,
+  columns: number,
   listRagged: boolean,
 ): void {
   assert.equal(actual.json.join("\n"), expected.records.map((record) => record.json).join("\n"));
   assert.equal(actual.after.join(), expected.records.map((record) => record.after).join());
-  if (expected.tooLong !== undefined) {
-    // Which limit is hit first depends on the chunk boundaries, as does an unclosed quote just above a limit.
-    const { start, fields, record, open } = expected.tooLong;
-    const allowedErrors = fields.map((offset) => `field_too_long ${offset}`);
-    if (record) allowedErrors.push(`record_too_long ${start}`);
-    if (open !== undefined) allowedErrors.push(`unterminated_quote ${open}`);
-    assert.ok(allowedErrors.includes(`${actual.failure?.kind} ${actual.failure?.offset}`), allowedErrors.join());
-  } else {
-    assert.equal(actual.failure?.kind, expected.openQuote === undefined ? undefined : "unterminated_quote");
-    assert.equal(actual.failure?.offset, expected.openQuote);
+  const { failure } = actual;
+  if (failure === undefined) assert.deepEqual(expected.errors, []);
+  else {
+    assert.ok(
+      expected.errors.includes(`${failure.kind} ${failure.offset}`),
+      `${failure.message}: ${expected.errors.join()}`,
+    );
+    assert.equal(failure.line, lineOf(bytes, failure.offset));
   }
-  if (actual.failure !== undefined) assert.equal(actual.failure.line, lineOf(bytes, actual.failure.offset));
-  const columns = expected.columns?.length ?? 0;
-  const ragged = expected.records.filter((record) => record.fields !== columns);
-  const short = ragged.filter((record) => record.fields < columns).length;
+  const ragged = expected.records.filter((record) => record.isRagged);
+  const short = ragged.filter((record) => record.cells.length < columns).length;
   assert.equal(actual.short, short);
   assert.equal(actual.long, ragged.length - short);
   if (!listRagged) return;
-  const rows = ragged.map(({ start, fields, raw, line }) => ({
+  const rows = ragged.map(({ start, cells, raw, line }) => ({
     offset: start,
-    fields,
+    fields: cells.length,
     raw: raw.toString("latin1"),
     line,
   }));
@@ -147,7 +161,7 @@ function convert(reader: CsvToJson, random: Random, pieces: readonly Buffer[], l
       let at = 0;
       for (let i = 0; i < slab.count; i++) {
         assert.equal(slab.starts[i], at);
-        json.push(slab.bytes.toString("utf8", slab.starts[i], slab.ends[i]));
+        json.push(slab.bytes.toString("latin1", slab.starts[i], slab.ends[i]));
         at = slab.ends[i]! + 1;
         assert.equal(slab.bytes[at - 1], 10);
         after.push(slab.offsetAfter(i));
@@ -198,17 +212,27 @@ function dialect(random: Random): ReferenceCsv {
   const limited = random.chance(0.1);
   const isDefault = random.chance(0.4);
   const quote = isDefault || random.chance(0.6) ? '"' : random.pick(["'", undefined]);
-  const header = random.chance(0.5);
+  const separator = isDefault ? "," : random.pick([",", ";", "\t", "|", "\x1f", " "]);
+  const delimiters = ["\n", "\n", "\r\n", "##", "\0", "#a#", "\x1e", " #"].filter((text) => !text.includes(separator));
   return {
-    separator: isDefault ? "," : random.pick([",", ";", "\t", "|", "\x1f", " "]),
+    separator,
     quote,
     escape: isDefault || quote === undefined ? undefined : random.pick([undefined, "\\", "%"]),
-    delimiter: isDefault ? "\n" : random.pick(["\n", "\n", "\r\n", "##", "\0", "#a#", "\x1e"]),
-    header,
-    columns: header && random.chance(0.7) ? undefined : random.pick(COLUMNS),
+    delimiter: isDefault ? "\n" : random.pick(delimiters),
+    nullMarker: random.pick([undefined, "", "x"]),
+    columns: random.pick(COLUMNS),
     short: random.chance(0.5) ? "empty" : "omit",
     maxField: limited ? random.pick([10, 40]) : 100_000,
     maxRecord: limited ? random.pick([20, 100]) : 100_000,
+    rules: {
+      skipLeadingSpaces: random.chance(0.3),
+      trimTrailingSpaces: random.chance(0.3),
+      trailingFields: random.pick([0, 1, 3]),
+      markEmptyRows: random.chance(0.5),
+      rejectBackslashQuotes: random.chance(0.7),
+      keepStrayQuotes: random.chance(0.3),
+      acceptsAnyBytes: random.chance(0.2),
+    },
   };
 }
 
@@ -216,11 +240,16 @@ function text(random: Random, dialect: ReferenceCsv, hasInvalidUtf8: boolean): s
   const { separator, delimiter } = dialect;
   const quote = dialect.quote ?? '"';
   const word = (): string => (hasInvalidUtf8 && random.chance(0.2) ? random.pick(INVALID_UTF8) : random.pick(WORDS));
-  const mode = random.below(3);
-  let text = random.chance(0.1) ? "\xef\xbb\xbf" : "";
+  const padding = (): string => random.pick(["", "", "", " ", "  ", " ".repeat(17)]);
+  const mode = random.below(4);
+  let text = "";
   for (let i = random.below(mode === 2 ? 60 : 25); i > 0; i--) {
     const roll = random.next();
-    if (mode === 1) {
+    if (mode === 3) {
+      const content = random.pick(["", "", "", word(), quote + padding() + quote, `${quote}a\\${quote}`]);
+      text += padding() + content + padding() + (random.chance(content.includes("\\") ? 0.6 : 0.1) ? word() : "");
+      text += random.chance(0.35) ? delimiter : separator;
+    } else if (mode === 1) {
       let field = "";
       for (let j = random.below(6); j > 0; j--) {
         field += random.chance(0.5) ? word() : random.pick([quote, "\n", separator, "\r\n", delimiter]);

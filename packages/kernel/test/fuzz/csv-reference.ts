@@ -1,4 +1,4 @@
-import { uniqueNames } from "../../src/csv-header.ts";
+import { isUtf8 } from "node:buffer";
 
 /** The dialect and options of one fuzzed input, as characters. */
 export interface ReferenceCsv {
@@ -6,130 +6,164 @@ export interface ReferenceCsv {
   readonly quote: string | undefined;
   readonly escape: string | undefined;
   readonly delimiter: string;
-  readonly header: boolean;
-  readonly columns: readonly string[] | undefined;
+  readonly nullMarker: string | undefined;
+  readonly columns: readonly string[];
   readonly short: "empty" | "omit";
   readonly maxField: number;
   readonly maxRecord: number;
+  readonly rules: {
+    readonly skipLeadingSpaces: boolean;
+    readonly trimTrailingSpaces: boolean;
+    readonly trailingFields: number;
+    readonly markEmptyRows: boolean;
+    readonly rejectBackslashQuotes: boolean;
+    readonly keepStrayQuotes: boolean;
+    readonly acceptsAnyBytes: boolean;
+  };
 }
 
 export interface ReferenceRecord {
+  /** One character per byte. Empty for a marked row. */
   readonly json: string;
   /** Byte offsets of the record and of what follows its delimiter. */
   readonly start: number;
   readonly after: number;
-  readonly fields: number;
+  readonly cells: readonly { readonly value: string; readonly written: string }[];
+  readonly isRagged: boolean;
   readonly raw: Buffer;
   /** LF bytes before the record, plus 1. */
   readonly line: number;
 }
 
 export interface ReferenceResult {
-  readonly columns: readonly string[] | undefined;
+  /** The records before the first one with an error. */
   readonly records: readonly ReferenceRecord[];
-  /** The offset of an unclosed quote. */
-  readonly openQuote: number | undefined;
-  /** The first record that exceeds a limit; later ones are not read. */
-  readonly tooLong:
-    | {
-        readonly start: number;
-        readonly fields: readonly number[];
-        readonly record: boolean;
-        readonly open: number | undefined;
-      }
-    | undefined;
+  /** The errors of that record, as `kind offset`. Which of them a reader finds first depends on the chunk boundaries. */
+  readonly errors: readonly string[];
 }
 
-/** A slow reference implementation that shares only the renaming of duplicate columns with the kernel. */
+/** A field's texts have one character per byte. */
+interface Field {
+  /** The offset after any skipped spaces. */
+  readonly start: number;
+  readonly end: number;
+  readonly written: string;
+  /** The unescaped text between the quotes, if the field has them. */
+  readonly quoted: string | undefined;
+  /** The text after the closing quote or of an unquoted field, trimmed if the rules say so. */
+  readonly rest: string;
+  /** The text from `start` to the end of `rest`. */
+  readonly trimmed: string;
+  readonly isOpen: boolean;
+}
+
+/** A slow reference implementation that shares no code with the kernel. */
 export function referenceCsv(bytes: Buffer, options: ReferenceCsv): ReferenceResult {
   // One character per byte, so that positions are offsets.
   const text = bytes.toString("latin1");
-  const rows: { start: number; end: number; after: number }[] = [];
-  let tooLong: ReferenceResult["tooLong"];
-  let at = text.startsWith("\xef\xbb\xbf") ? 3 : 0;
-  let openQuote: number | undefined;
-  while (at < text.length) {
-    const row = rowAt(text, at, options);
-    const fields = row.fields.filter((start, i) => (row.fields[i + 1] ?? row.end + 1) - 1 - start > options.maxField);
-    const record = row.end - at > options.maxRecord;
-    if (fields.length > 0 || record) {
-      tooLong = { start: at, fields, record, open: row.openQuote };
-      break;
-    }
-    if (row.openQuote !== undefined) {
-      openQuote = row.openQuote;
-      break;
-    }
-    if (row.end > at) rows.push({ start: at, end: row.end, after: row.after });
-    at = row.after;
-  }
-  let columns = options.columns;
-  if (options.header) {
-    const header = rows.shift();
-    if (header === undefined) return { columns, records: [], openQuote, tooLong };
-    columns ??= uniqueNames(fieldsOf(bytes.subarray(header.start, header.end).toString("utf8"), options));
-  }
-  const records = rows.map(({ start, end, after }) => {
+  const records: ReferenceRecord[] = [];
+  for (let start = 0; start < text.length; ) {
+    const fields = fieldsAt(text, start, options);
+    const { end } = fields.at(-1)!;
     const raw = bytes.subarray(start, end);
-    const fields = fieldsOf(raw.toString("utf8"), options);
-    const members = columns!
-      .map((name, index) => [name, fields[index] ?? (options.short === "empty" ? "" : undefined)] as const)
-      .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
+    const errors = errorsOf(raw, start, fields, options);
+    if (errors.length > 0) return { records, errors };
+    const cr = options.delimiter === "\n" && text[end] === "\r" ? 1 : 0;
+    const after = Math.min(end + cr + options.delimiter.length, text.length);
     const line = text.slice(0, start).split("\n").length;
-    return { json: `{${members.join(",")}}`, start, after, fields: fields.length, raw, line };
-  });
-  return { columns, records, openQuote, tooLong };
+    const cells = fields.map(({ quoted = "", rest, written }) => ({
+      value: utf8(quoted + rest),
+      written: utf8(written),
+    }));
+    if (end > start) records.push({ ...convert(fields, options), start, after, cells, raw, line });
+    start = after;
+  }
+  return { records, errors: [] };
 }
 
-function rowAt(text: string, start: number, options: ReferenceCsv) {
-  const { separator, quote, escape: escapeChar, delimiter } = options;
-  let at = start;
-  let fieldStart = true;
-  const fields = [start];
-  while (at < text.length) {
-    const c = text[at]!;
-    if (fieldStart && c === quote) {
-      const open = at++;
-      for (;;) {
-        if (at >= text.length) return { openQuote: open, end: at, after: at, fields };
-        if (text[at] === escapeChar) at += 2;
-        else if (text[at] !== quote) at++;
-        else if (text[at + 1] === quote) at += 2;
-        else break;
-      }
-      at++;
-      fieldStart = false;
-    } else if (text.startsWith(delimiter, at)) {
-      const dropped = delimiter === "\n" && at > start && text[at - 1] === "\r" ? 1 : 0;
-      return { end: at - dropped, after: at + delimiter.length, fields };
-    } else {
-      fieldStart = c === separator;
-      at++;
-      if (fieldStart) fields.push(at);
+function convert(fields: readonly Field[], options: ReferenceCsv): { json: string; isRagged: boolean } {
+  const { columns, rules } = options;
+  if (rules.markEmptyRows && fields.every((field) => /^ *$/.test(field.written))) return { json: "", isRagged: false };
+  const texts = fields.map((field) =>
+    rules.keepStrayQuotes && hasStrayText(field) ? field.trimmed : (field.quoted ?? "") + field.rest,
+  );
+  const members = columns.flatMap((name, index) => {
+    if (index >= fields.length && options.short === "omit") return [];
+    const isNull = index < fields.length && fields[index]!.trimmed === options.nullMarker;
+    const key = Buffer.from(JSON.stringify(name)).toString("latin1");
+    return [`${key}:${JSON.stringify(isNull ? null : (texts[index] ?? ""))}`];
+  });
+  const surplus = texts.slice(columns.length);
+  const isLong = surplus.length > rules.trailingFields || surplus.some((text) => text !== "");
+  return { json: `{${members.join(",")}}`, isRagged: isLong || fields.length < columns.length };
+}
+
+function errorsOf(raw: Buffer, start: number, fields: readonly Field[], options: ReferenceCsv): string[] {
+  const errors: string[] = [];
+  for (const field of fields) {
+    if (field.end - field.start > options.maxField) errors.push(`field_too_long ${field.start}`);
+    if (field.isOpen) errors.push(`unterminated_quote ${field.start}`);
+    const followsBackslash = field.trimmed.endsWith(`\\${options.quote}${field.rest}`);
+    if (options.rules.rejectBackslashQuotes && hasStrayText(field) && followsBackslash) {
+      errors.push(`backslash_quote ${field.start}`);
     }
   }
-  const dropped = delimiter === "\n" && at > start && text[at - 1] === "\r" ? 1 : 0;
-  return { end: at - dropped, after: at, fields };
+  if (raw.length > options.maxRecord) errors.push(`record_too_long ${start}`);
+  if (errors.length > 0 || options.rules.acceptsAnyBytes) return errors;
+  let offset = start;
+  for (const line of raw.toString("latin1").split("\n")) {
+    if (!isUtf8(Buffer.from(line, "latin1"))) return [`invalid_utf8 ${offset}`];
+    offset += line.length + 1;
+  }
+  return [];
 }
 
-function fieldsOf(row: string, options: ReferenceCsv): string[] {
-  const { separator, quote, escape: escapeChar } = options;
-  const fields: string[] = [];
-  let at = 0;
-  for (;;) {
-    let field = "";
-    if (at < row.length && row[at] === quote) {
-      at++;
-      while (row[at] !== quote || row[at + 1] === quote) {
-        if (row[at] === escapeChar || row[at] === quote) at++;
-        field += row[at++];
-      }
-      at++;
+function hasStrayText({ quoted, rest }: Field): boolean {
+  return quoted !== undefined && /[^ ]/.test(rest);
+}
+
+function fieldsAt(text: string, start: number, options: ReferenceCsv): Field[] {
+  const fields = [fieldAt(text, start, options)];
+  while (text[fields.at(-1)!.end] === options.separator) fields.push(fieldAt(text, fields.at(-1)!.end + 1, options));
+  return fields;
+}
+
+function fieldAt(text: string, from: number, options: ReferenceCsv): Field {
+  const { separator, quote, escape: escapeChar, delimiter, rules } = options;
+  const endsAt = (at: number): boolean =>
+    at >= text.length ||
+    text[at] === separator ||
+    text.startsWith(delimiter, at) ||
+    (delimiter === "\n" && text[at] === "\r" && (text[at + 1] ?? "\n") === "\n");
+  let at = from;
+  while (rules.skipLeadingSpaces && text[at] === " " && !endsAt(at)) at++;
+  const start = at;
+  let quoted: string | undefined;
+  if (at < text.length && text[at] === quote) {
+    quoted = "";
+    for (at++; at < text.length && (text[at] !== quote || text[at + 1] === quote); at++) {
+      if (text[at] === escapeChar || text[at] === quote) at++;
+      quoted += text[at] ?? "";
     }
-    while (at < row.length && row[at] !== separator) field += row[at++];
-    fields.push(field);
-    if (at >= row.length) return fields;
     at++;
   }
+  const isOpen = at > text.length;
+  const restStart = Math.min(at, text.length);
+  let end = restStart;
+  while (!endsAt(end)) end++;
+  const untrimmed = text.slice(restStart, end);
+  const rest = rules.trimTrailingSpaces && separator !== " " ? untrimmed.replace(/ +$/, "") : untrimmed;
+  return {
+    start,
+    end,
+    written: text.slice(from, end),
+    quoted,
+    rest,
+    trimmed: text.slice(start, restStart) + rest,
+    isOpen,
+  };
+}
+
+function utf8(latin1: string): string {
+  return Buffer.from(latin1, "latin1").toString();
 }

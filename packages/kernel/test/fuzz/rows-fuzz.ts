@@ -27,6 +27,7 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
     separator: random.pick([",", ",", ";", "\t"]),
     quote: random.pick(['"', '"', '"', '"', "'", "'", undefined]),
     delimiter: random.pick(["\n", "\n", "\r\n", "##", "|", "#a#"]),
+    nullMarker: random.pick([undefined, ""]),
     nested: random.pick(["flatten", "json"]),
     mismatch: random.pick(["write", "write", "write", "reject"]),
   };
@@ -48,6 +49,7 @@ export function fuzzRows(random: Random, engines: readonly ("simd" | "js")[], co
       separator: options.separator.charCodeAt(0),
       quote: options.quote === undefined ? null : options.quote.charCodeAt(0),
       delimiter: Buffer.from(options.delimiter),
+      ...(options.nullMarker === undefined ? {} : { nullMarker: options.nullMarker }),
       nested: options.nested,
       mismatch: options.mismatch,
       engine,

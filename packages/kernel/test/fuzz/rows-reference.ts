@@ -4,6 +4,7 @@ export interface ReferenceRows {
   readonly separator: string;
   readonly quote: string | undefined;
   readonly delimiter: string;
+  readonly nullMarker: string | undefined;
   readonly nested: "flatten" | "json";
   readonly mismatch: "write" | "reject";
 }
@@ -41,6 +42,10 @@ export function referenceRow(text: string, options: ReferenceRows): { row: strin
   }
   const fields: string[] = [];
   for (const cell of cells) {
+    if (options.nullMarker !== undefined && (cell ?? "null") === "null") {
+      fields.push(options.nullMarker);
+      continue;
+    }
     const field = cell?.startsWith('"') ? (JSON.parse(cell) as string) : (cell ?? "");
     if (/\p{Surrogate}/u.test(field)) return { reason: "lone_surrogate" };
     const special = needsQuote(field, options);
@@ -77,7 +82,10 @@ export function referenceRow(text: string, options: ReferenceRows): { row: strin
   }
 }
 
-function needsQuote(field: string, { separator, quote, delimiter }: ReferenceRows): boolean {
+function needsQuote(field: string, { columns, separator, quote, delimiter, nullMarker }: ReferenceRows): boolean {
+  if (nullMarker !== undefined && quote !== undefined) {
+    if (field === nullMarker || /^ +$/.test(field) || (columns.length === 1 && /[,;\t|]/.test(field))) return true;
+  }
   if (/[\r\n]/.test(field) || field.includes(separator)) return true;
   if (quote !== undefined && field.includes(quote)) return true;
   if (/^[\r\n]+$/.test(delimiter)) return false;

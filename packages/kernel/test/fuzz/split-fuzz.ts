@@ -32,10 +32,9 @@ export function fuzzSplit(random: Random, arenas: Arenas, counts: SplitCounts): 
   const settings = {
     dropCr: random.chance(0.5),
     skipEmpty: random.chance(0.5),
-    dropBom: random.chance(0.5),
     maxRecordBytes: random.pick([1, 20, 1000, 1000]),
   };
-  let text = random.chance(0.2) ? "\xef\xbb\xbf" : random.chance(0.1) ? "\xef\xbb" : "";
+  let text = "";
   for (let i = random.below(40); i > 0; i--) text += random.chance(0.4) ? delimiter : random.pick(WORDS);
   const bytes = Buffer.from(text, "latin1");
   const expected = reference(text, delimiter, settings);
@@ -78,10 +77,10 @@ function oversizeEvent(offset: number, size: number): string {
 function reference(
   text: string,
   delimiter: string,
-  settings: { dropCr: boolean; skipEmpty: boolean; dropBom: boolean; maxRecordBytes: number },
+  settings: { dropCr: boolean; skipEmpty: boolean; maxRecordBytes: number },
 ): string[] {
   const events: string[] = [];
-  let at = settings.dropBom && text.startsWith("\xef\xbb\xbf") ? 3 : 0;
+  let at = 0;
   while (at < text.length) {
     const next = text.indexOf(delimiter, at);
     const end = next < 0 ? text.length : next;
