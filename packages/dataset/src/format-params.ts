@@ -35,7 +35,7 @@ export function withFormatParams(uri: EndpointUri, side: Side, infers: boolean):
   if (mayBeCsv) rejectFieldDelimiter(uri);
 
   const isStream = /^\/*dev\/(?:std|fd\/)/.test(uri.body);
-  const writesLines = side === "output" && !isStream && !uri.params.some(([name]) => name === SINGLE_LINE[0]);
+  const hasLines = !isStream && !uri.params.some(([name]) => name === SINGLE_LINE[0]);
   const params = uri.params.flatMap(([name, value]): readonly Param[] => {
     const alias = name === "format" ? FORMAT_ALIASES.get(value) : undefined;
     if (alias?.csv)
@@ -43,7 +43,7 @@ export function withFormatParams(uri: EndpointUri, side: Side, infers: boolean):
         [name, alias.format],
         ["csv.separator", alias.csv.separator],
       ];
-    if (alias) return [[name, alias.format], ...(writesLines ? [SINGLE_LINE] : [])];
+    if (alias) return [[name, alias.format], ...(hasLines ? [SINGLE_LINE] : [])];
     if (name === "csv.columns" && !value.startsWith("[")) return [[name, JSON.stringify(value.split(","))]];
     return [[name, value]];
   });

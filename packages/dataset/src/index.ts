@@ -19,8 +19,8 @@ export { isStagingName, localKey, openLocal } from "./local-bucket.ts";
 export { DatasetColumns } from "./read/columns.ts";
 export {
   checkHead,
-  checkHeader,
   decoderOptions,
+  type FileDecoderOptions,
   openDecoder,
   reportOversize,
 } from "./read/diagnostics.ts";

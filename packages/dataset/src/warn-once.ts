@@ -5,10 +5,18 @@ type Context = Pick<OpenContext, "session" | "log">;
 const WARNED = sessionKey<Set<string>>("file warnings");
 
 /** Logs the first warning of each kind in a run, however often the endpoint reconnects. */
-export function warnOnce({ session, log }: Context, kind: string, message: string): void {
-  const warned = session.ensure(WARNED, () => new Set());
-  if (!warned.has(kind)) log.warn(message);
-  warned.add(kind);
+export function warnOnce(context: Context, kind: string, message: string): void {
+  if (isFirst(context, kind)) context.log.warn(message);
+}
+
+/** Like `warnOnce`, for information. */
+export function infoOnce(context: Context, kind: string, message: string): void {
+  if (isFirst(context, kind)) context.log.info(message);
+}
+
+function isFirst({ session }: Context, kind: string): boolean {
+  const logged = session.ensure(WARNED, () => new Set());
+  return logged.size < logged.add(kind).size;
 }
 
 /** Returns the listener that gives `csv.on_mismatch: warn` its warning. */

@@ -1,20 +1,9 @@
 import { CODEC_NAMES } from "@mqb/codecs";
 import * as z from "zod";
 import { FORMAT_NAMES, type FormatName } from "./format.ts";
+import { encodingOf } from "./text.ts";
 
 export const MAX_FIELD_BYTES = 16 * 1024 * 1024;
-
-/** Apart from UTF-8, only single-byte encodings: the parser relies on ASCII separators and on byte offsets. */
-export const CSV_ENCODINGS = [
-  "utf-8",
-  "latin1",
-  "iso-8859-1",
-  "iso-8859-2",
-  "iso-8859-15",
-  "windows-1250",
-  "windows-1251",
-  "windows-1252",
-] as const;
 
 const sourceText = (description: string, example: string) =>
   z
@@ -31,7 +20,7 @@ export const csvConfig = z
       .nullish()
       .meta({
         description:
-          "The character between fields. Write one ASCII character, a name (`tab`, `space`, `comma`, `semicolon`, `pipe`) or a hex byte. A source also accepts `auto`, which picks the most frequent of comma, semicolon, tab and pipe outside quotes in the first record. A source such as `orders.csv` uses `auto` unless you set another.",
+          "The character between fields. Write one ASCII character, a name (`tab`, `space`, `comma`, `semicolon`, `pipe`) or a hex byte. A source also accepts `auto`, which picks the one of comma, semicolon, tab and pipe that splits the first rows alike, and stops if two do. A source such as `orders.csv` uses `auto` unless you set another.",
         default: ",",
         examples: [";", "tab", "0x1f", "auto"],
       }),
@@ -54,7 +43,7 @@ export const csvConfig = z
       }),
     header: z.boolean().nullish().meta({
       description:
-        "Whether the first line has the column names. A source reads the names from it, and a target writes them.",
+        "Whether the first line has the column names. A source reads the names from it, and a target writes them. Unless you set this option, a source stops at a first line that looks like a record or lacks several names.",
       default: true,
     }),
     columns: z
@@ -83,7 +72,24 @@ export const csvConfig = z
       "Further cell values that a source reads as null, separated by commas. They count with or without quotes.",
       "NULL,NA,\\N",
     ),
-    skip: z.int().min(0).nullish().meta({ description: "The number of lines that a source skips before the header." }),
+    skip: z
+      .union([z.int().min(0), z.literal("auto")], { error: "it must be a number of lines, or auto" })
+      .nullish()
+      .meta({
+        description:
+          "The number of lines that a source skips before the header. `auto`, the default for a path such as `orders.csv`, skips a title, and stops at a row of units or totals. In mq-bridge syntax, a title stops the route.",
+        examples: [2, "auto"],
+      }),
+    empty_rows: z.enum(["keep", "skip"]).nullish().meta({
+      description:
+        "What a source does with a row that has only separators and spaces. `skip`, the default for a path such as `orders.csv`, logs their number. `keep` reads it like any other row.",
+      default: "keep",
+    }),
+    trim: z.boolean().nullish().meta({
+      description:
+        "Make a source remove the spaces around column names, and ignore unnamed, empty columns at the end. If a space follows each separator of the header, it is skipped in the rows too. A path such as `orders.csv` turns it on.",
+      default: false,
+    }),
     decimal: z.enum([",", "."]).nullish().meta({
       description:
         "The decimal separator of the numbers that a source reads. With `,`, the cells `1234,56` and `1.234,56` both become `1234.56`.",
@@ -108,11 +114,16 @@ export const csvConfig = z
       "The columns that a source must keep as strings, separated by commas, such as product codes that look like numbers. No target infers another type for them, and `decimal`, `thousands` and `date_format` do not change them.",
       "sku",
     ),
-    encoding: z.enum(CSV_ENCODINGS).nullish().meta({
-      description:
-        "The character encoding of the file that a source reads. With `utf-8`, invalid bytes stop the route with an error that gives their line.",
-      default: "utf-8",
-    }),
+    encoding: z
+      .string()
+      .refine((label) => encodingOf(label) !== undefined, { error: "it is not an encoding that TextDecoder knows" })
+      .nullish()
+      .meta({
+        description:
+          "The character encoding of the file that a source reads, by any name that `TextDecoder` knows. Invalid bytes stop the route.",
+        default: "utf-8",
+        examples: ["windows-1252", "utf-16le", "shift_jis", "gbk"],
+      }),
     bom: z.boolean().nullish().meta({
       description: "Make a target start each new file with a byte-order mark, which Excel needs to recognize UTF-8.",
       default: false,

@@ -3,6 +3,7 @@ import type { CsvDialect } from "@mqb/kernel";
 import { CELL_OPTIONS, type CellOptions, dateFormatProblem } from "./cell-options.ts";
 import { type CsvConfig, MAX_FIELD_BYTES } from "./config.ts";
 import { parseDelimiter } from "./delimiter.ts";
+import { encodingOf } from "./text.ts";
 
 /** A validated `csv` block with character names resolved to bytes. */
 export interface CsvSettings {
@@ -16,10 +17,15 @@ export interface CsvSettings {
   readonly nullMarker: string | undefined;
   readonly backslashNull: boolean;
   /** Lines before the header. */
-  readonly skip: number;
+  readonly skip: number | "auto" | undefined;
+  readonly skipsEmptyRows: boolean;
+  readonly trim: boolean;
+  /** Whether the user has written these options, so that the file is not checked against them. */
+  readonly isDeclared: { readonly separator: boolean; readonly header: boolean };
   /** `undefined` if cells stay as written. */
   readonly cells: CellOptions | undefined;
-  readonly encoding: NonNullable<CsvConfig["encoding"]> | undefined;
+  /** The standard name, or `undefined` for UTF-8. */
+  readonly encoding: string | undefined;
   readonly bom: boolean;
   readonly escapesFormulas: boolean;
   readonly nested: "flatten" | "json" | undefined;
@@ -64,9 +70,13 @@ export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
     columns: csv?.columns ?? [],
     nullMarker: csv?.null ?? undefined,
     backslashNull: csv?.backslash_null ?? false,
-    skip: csv?.skip ?? 0,
+    skip: csv?.skip ?? undefined,
+    skipsEmptyRows: csv?.empty_rows === "skip",
+    trim: csv?.trim ?? false,
+    // The extension `.tsv` implies `tab`.
+    isDeclared: { separator: !["auto", "tab"].includes(csv?.separator ?? "auto"), header: csv?.header != null },
     cells: CELL_OPTIONS.some((name) => csv?.[name] != null) ? csv : undefined,
-    encoding: csv?.encoding ?? undefined,
+    encoding: otherEncoding(csv),
     bom: csv?.bom ?? false,
     escapesFormulas: csv?.escape_formulas ?? csv?.bom ?? false,
     nested: csv?.nested ?? undefined,
@@ -74,6 +84,12 @@ export function csvSettings(csv: CsvConfig | undefined): CsvSettings {
     onRagged: csv?.on_ragged ?? "fail",
     maxFieldBytes: csv?.max_field_bytes ?? MAX_FIELD_BYTES,
   };
+}
+
+/** The standard name of `csv.encoding`, unless it is UTF-8. */
+export function otherEncoding(csv: Pick<CsvConfig, "encoding"> | null | undefined): string | undefined {
+  const encoding = csv?.encoding == null ? undefined : encodingOf(csv.encoding);
+  return encoding === "utf-8" ? undefined : encoding;
 }
 
 /** Converts the settings to a kernel dialect. An `auto` separator must be resolved first. */
@@ -160,13 +176,13 @@ function* checkSource(csv: Partial<CsvConfig>): Generator<Diagnostic> {
 function* checkSink(csv: Partial<CsvConfig>): Generator<Diagnostic> {
   if (csv.separator === "auto")
     yield invalid("separator", "csv.separator: auto is for sources only", "name the separator to write");
-  for (const name of [...CELL_OPTIONS, "skip"] as const)
+  for (const name of [...CELL_OPTIONS, "skip", "empty_rows", "trim"] as const)
     if (csv[name] != null) yield invalid(name, `csv.${name} is for sources only`);
   if (csv.escape != null) {
     const hint = "a sink doubles quotes, so its output can be read without csv.escape";
     yield invalid("escape", "csv.escape is for sources only", hint);
   }
-  if (csv.encoding != null && csv.encoding !== "utf-8")
+  if (otherEncoding(csv) !== undefined)
     yield invalid(
       "encoding",
       "csv.encoding is for sources only",

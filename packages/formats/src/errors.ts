@@ -11,12 +11,48 @@ const at = (p: FileLocation): string => (p.offset === undefined ? p.source : `${
 
 const ANY_PAYLOAD_HINT = "set format=normal on the target, which stores any payload, as file:saved.jsonl does";
 
+const ENCODING_HINT = "set csv.encoding to the encoding in which the file was saved, or save it as UTF-8";
+const ESCAPE_HINT = "set csv.escape=0x5c, which is the backslash";
+/** By the likely cause of a ragged row. If already the first row does not fit, the header or the separator is wrong. */
+const RAGGED_HINTS = {
+  escape: `if a backslash escapes its quotes, ${ESCAPE_HINT}`,
+  layout: "check csv.separator, skip the lines above the header with csv.skip=N, or name every column with csv.columns",
+  row: "correct the row, or read such rows with ?csv.on_ragged=warn, which drops extra fields",
+};
+const COMMA = 44;
+const TAB = 9;
+
 /** Every error that the record formats report. */
 export const formatErrors = defineErrors("MQB_FORMATS", {
-  UTF16: errorRow<FileLocation>({
+  INVALID_UTF8: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
-    message: (p) => `${p.source} is UTF-16, which is not supported`,
-    hint: (p) => `convert it to UTF-8: iconv -f UTF-16 -t UTF-8 ${p.source} > NEW_FILE`,
+    message: (p) => `${at(p)}${lineSuffix(p.line)}: the line is not valid UTF-8`,
+    hint: ENCODING_HINT,
+  }),
+  WRONG_ENCODING: errorRow<{ source: string; encoding: string }>({
+    kind: "permanent",
+    message: (p) => `${p.source} is not valid ${p.encoding}`,
+    hint: ENCODING_HINT,
+  }),
+  JSON_NOT_UTF8: errorRow<FileLocation>({
+    kind: "permanent",
+    message: (p) => `${p.source} is not UTF-8, which JSON requires: the record before byte ${p.offset} has other bytes`,
+    hint: "save the file as UTF-8",
+  }),
+  UTF16: errorRow<{ source: string; csvEncoding: string | undefined }>({
+    kind: "permanent",
+    message: (p) => `${p.source} is UTF-16, not UTF-8`,
+    hint: (p) => (p.csvEncoding ? `set csv.encoding=${p.csvEncoding} on the source` : "save the file as UTF-8"),
+  }),
+  NOT_JSON_LINES: errorRow<{ source: string }>({
+    kind: "permanent",
+    message: (p) => `${p.source} is not JSON Lines: it starts with an array or an object that spans several lines`,
+    hint: "add ?format=json_array to the source",
+  }),
+  BACKSLASH_QUOTE: errorRow<FileLocation & { line: number | undefined }>({
+    kind: "permanent",
+    message: (p) => `${at(p)}${lineSuffix(p.line)}: a quoted field has a quote that a backslash escapes`,
+    hint: ESCAPE_HINT,
   }),
   UNTERMINATED_QUOTE: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",
@@ -47,15 +83,12 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: () => "the payload is not JSON, so it cannot be an item of a JSON array",
     hint: "to write payloads of any kind, set format=raw on the target",
   }),
-  RAGGED_ROW: errorRow<FileLocation & { line: number | undefined; fields: number; columns: number }>({
+  RAGGED_ROW: errorRow<
+    FileLocation & { line: number | undefined; fields: number; columns: number; cause: keyof typeof RAGGED_HINTS }
+  >({
     kind: "permanent",
     message: (p) => `${at(p)}${lineSuffix(p.line)}: the row has ${p.fields} fields, the header ${p.columns}`,
-    hint: "if csv.separator is right, read such rows with ?csv.on_ragged=warn, which drops extra fields",
-  }),
-  INVALID_UTF8: errorRow<FileLocation & { line: number | undefined }>({
-    kind: "permanent",
-    message: (p) => `${at(p)}${lineSuffix(p.line)}: the line is not valid UTF-8`,
-    hint: "set csv.encoding to the encoding of the file, as in ?csv.encoding=windows-1252",
+    hint: (p) => RAGGED_HINTS[p.cause] ?? RAGGED_HINTS.row,
   }),
   INVALID_CELL: errorRow<FileLocation & { column: string; reason: string; hint: string }>({
     kind: "permanent",
@@ -67,10 +100,46 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `csv.epoch or csv.text names "${p.column}", which is not a column of ${p.source}`,
     hint: (p) => `it has ${p.columns.join(", ")}`,
   }),
-  ONE_COLUMN: errorRow<{ source: string; separator: string }>({
+  ONE_COLUMN: errorRow<{ source: string; separator: number; skip: number | "N" }>({
     kind: "permanent",
-    message: (p) => `${p.source}: the first line is one column, but the rows seem to be separated by ${p.separator}`,
-    hint: "skip the lines before the header with ?csv.skip=N, or read one column with ?csv.separator=,",
+    message: (p) =>
+      `${p.source}: the first line is one column, but later lines are separated by ${separatorName(p.separator)}`,
+    hint: (p) =>
+      `skip a title with ?csv.skip=${p.skip}, or read one column with ?csv.separator=${p.separator === COMMA ? ";" : ","}`,
+  }),
+  OTHER_SEPARATOR: errorRow<{ source: string; separator: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `${p.source} would be read as one column, but its lines are separated by ${separatorName(p.separator)}`,
+    hint: (p) => `set ${separatorOption(p.separator)}, or csv.header=true if it has one column`,
+  }),
+  TWO_SEPARATORS: errorRow<{ source: string; separators: readonly number[] }>({
+    kind: "permanent",
+    message: (p) => `${p.source}: the separator may be ${p.separators?.map(separatorName).join(" or ")}`,
+    hint: (p) => `set ${p.separators?.map(separatorOption).join(" or ")}`,
+  }),
+  TITLE: errorRow<{ source: string; line: number }>({
+    kind: "permanent",
+    message: (p) => `${p.source} starts with a title or an empty row, and its header seems to be line ${p.line}`,
+    hint: (p) => `set csv.skip=${p.line - 1}, or csv.skip=0 if the first line is the header`,
+  }),
+  NOT_A_HEADER: errorRow<{ source: string; line: number; reason: string; header: number | undefined }>({
+    kind: "permanent",
+    message: (p) => `${p.source}: line ${p.line} does not look like the header, because it ${p.reason}`,
+    hint: (p) =>
+      p.header === undefined
+        ? "skip the lines above the header with csv.skip=N, set csv.header=false if there is none, or csv.header=true if this is it"
+        : `if the header is line ${p.header}, set csv.skip=${p.header - 1}`,
+  }),
+  NO_HEADER: errorRow<{ source: string; line: number }>({
+    kind: "permanent",
+    message: (p) => `${p.source}: line ${p.line} looks like a record, not like a header`,
+    hint: "set csv.header=false and name the columns with csv.columns, or set csv.header=true if it is the header",
+  }),
+  NOT_A_RECORD: errorRow<{ source: string; where: string; what: string; skip: number }>({
+    kind: "permanent",
+    message: (p) => `${p.source}: ${p.where} looks like a row of ${p.what}, not like a record`,
+    hint: (p) => `remove it from the file, or set csv.skip=${p.skip} to read every row below the header as a record`,
   }),
   BARE_CR: errorRow<FileLocation>({
     kind: "permanent",
@@ -189,8 +258,10 @@ export function toFormatError(error: unknown, source: string): unknown {
   if (!isRecordError(error)) return error;
   const { offset, line, limit = 0, quoted } = error;
   switch (error.kind) {
-    case "utf16":
-      return formatErrors.UTF16({ source });
+    case "invalid_utf8":
+      return formatErrors.INVALID_UTF8({ source, offset, line });
+    case "backslash_quote":
+      return formatErrors.BACKSLASH_QUOTE({ source, offset, line });
     case "unterminated_quote":
       return formatErrors.UNTERMINATED_QUOTE({ source, offset, line });
     case "field_too_long":
@@ -198,6 +269,15 @@ export function toFormatError(error: unknown, source: string): unknown {
     case "record_too_long":
       return formatErrors.RECORD_TOO_LONG({ source, offset, limit });
   }
+}
+
+export function separatorName(byte: number): string {
+  return byte === TAB ? "a tab" : `"${String.fromCharCode(byte)}"`;
+}
+
+function separatorOption(byte: number): string {
+  const name = { ",": "comma", ";": "semicolon", "\t": "tab", "|": "pipe" }[String.fromCharCode(byte)];
+  return `csv.separator=${name}`;
 }
 
 /** The first few names. */

@@ -20,18 +20,21 @@ export {
   formatConfig,
 } from "./config.ts";
 export { createDecoder, createEncoder } from "./create.ts";
-export { type CsvSettings, checkCsv, csvSettings, kernelDialect } from "./csv-dialect.ts";
-export { headerEnd, parseHeader, readStreamHeader } from "./decode/csv.ts";
-export type {
-  CsvStreamHeader,
-  DecodedBatch,
-  DecoderOptions,
-  RaggedReport,
-  RecordDecoder,
-  Stamp,
+export { type CsvSettings, checkCsv, csvSettings, kernelDialect, otherEncoding } from "./csv-dialect.ts";
+export {
+  type DecodedBatch,
+  type DecoderOptions,
+  type RaggedReport,
+  type RecordDecoder,
+  recordCount,
+  recordsBefore,
+  type Stamp,
 } from "./decode/decoder.ts";
+export type { CsvLayout } from "./decode/layout/find-layout.ts";
+export { CsvHead } from "./decode/layout/head.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
+export { endsWithinQuotes, parseHeader } from "./encode/csv-append.ts";
 export { unescapeName } from "./encode/csv-formulas.ts";
 export {
   type EncodedBatch,
@@ -66,3 +69,4 @@ export {
   positionOf,
   type SourcePosition,
 } from "./parts/position.ts";
+export { encodingOf, isSingleByte, markLength, Transcoder } from "./text.ts";

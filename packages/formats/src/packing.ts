@@ -1,9 +1,12 @@
 import type { CodecName, Compressor, Decompressor } from "@mqb/codecs";
 import { openCompressor, openDecompressor } from "@mqb/codecs";
 import type { AtRestCipher } from "./at-rest.ts";
+import { Transcoder } from "./text.ts";
 
-/** How records are stored: compressed first, then encrypted. */
+/** How records are stored: encoded as text, then compressed, then encrypted. */
 export interface Packing {
+  /** For a source whose text is not UTF-8. */
+  readonly encoding?: string | undefined;
   readonly compression: CodecName | undefined;
   readonly cipher: AtRestCipher | undefined;
 }
@@ -14,15 +17,17 @@ export async function openPacker({ compression, cipher }: Packing): Promise<Comp
   return cipher ? new EncryptingCompressor(compressor, cipher) : compressor;
 }
 
-/** The inverse of `openPacker`. `source` names the data in errors. */
+/** The inverse of `openPacker`, which yields UTF-8. `source` names the data in errors. */
 export async function openUnpacker(
-  { compression, cipher }: Packing,
+  { encoding, compression, cipher }: Packing,
   source: string,
 ): Promise<Decompressor | undefined> {
-  const decompressor = compression && (await openDecompressor(compression, source));
-  if (!cipher) return decompressor;
-  const decryptor = cipher.unseal(source);
-  return decompressor ? new Chain(decryptor, decompressor) : decryptor;
+  const steps = [
+    cipher?.unseal(source),
+    compression && (await openDecompressor(compression, source)),
+    encoding === undefined ? undefined : new Transcoder(encoding, source),
+  ];
+  return steps.reduce((first, second) => (first && second ? new Chain(first, second) : (first ?? second)));
 }
 
 /** Encrypts all compressed members of one write as one frame. */
@@ -46,6 +51,8 @@ class EncryptingCompressor implements Compressor {
 class Chain implements Decompressor {
   private readonly first: Decompressor;
   private readonly second: Decompressor;
+  /** Set from `finish` until the second one has received all that the first one withheld. */
+  private isFinishing = false;
 
   constructor(first: Decompressor, second: Decompressor) {
     this.first = first;
@@ -61,14 +68,17 @@ class Chain implements Decompressor {
       const chunk = await this.second.pull();
       if (chunk) return chunk;
       const intermediate = await this.first.pull();
-      if (!intermediate) return undefined;
-      this.second.push(intermediate);
+      if (intermediate) this.second.push(intermediate);
+      else if (this.isFinishing) {
+        this.isFinishing = false;
+        this.second.finish();
+      } else return undefined;
     }
   }
 
   finish(): void {
     this.first.finish();
-    this.second.finish();
+    this.isFinishing = true;
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { type FormatOptions, optionsOfFormat } from "@mqb/dataset";
-import { EXTENSIONS, formatExtension } from "@mqb/formats";
+import { EXTENSIONS, encodingOf, formatExtension, isJsonLinesPath, markLength } from "@mqb/formats";
 import { errors, percentDecode } from "@mqb/sdk";
 import { DOWNLOAD_FORMATS, type DownloadConfig } from "./config.ts";
 import type { Response } from "./requests.ts";
@@ -15,7 +15,8 @@ const MEDIA_TYPES: readonly (readonly [RegExp, Format])[] = [
 const JSON_START = /^(?:\{\s*(?:["}]|$)|\[\s*(?:[[\]{"]|[-\d.]+\s*[,\]]|$))/;
 const MARKUP_START = /^<(?:!doctype|!--|\?xml|[a-z][\w:]*[\s>])/i;
 const ZIP_START = "PK\u0003\u0004";
-const CHARSET = /;\s*charset="?(iso-8859-(?:1|2|15)|windows-125[012])\b/i;
+/** Servers declare ASCII for UTF-8 too. */
+const CHARSET = /;\s*charset="?(?!(?:us-)?ascii)([\w.:-]+)/i;
 const FORMAT_HINT = `append #format=csv to the URL, or ${DOWNLOAD_FORMATS.slice(1, -1).join(", ")}, or raw for one payload per line`;
 
 /** The text at the start of a body, without a byte order mark and white space. */
@@ -33,14 +34,14 @@ export function formatOf(
   response: Response,
   head: Buffer,
   target: string,
-): Pick<FormatOptions, "format" | "csv"> {
+): Pick<FormatOptions, "format" | "csv" | "single_line_json"> {
   const type = response.headers["content-type"] ?? "";
   const format = config.format ?? detect(config, response, textAtStart(head), target);
-  const encoding = CHARSET.exec(type)?.[1]?.toLowerCase() as "iso-8859-1" | undefined;
-  return optionsOfFormat(EXTENSIONS.get(`.${format}`) ?? { format: "raw" }, {
-    ...(encoding && { encoding }),
-    ...config.csv,
-  });
+  // As in a browser, a byte-order mark overrides the header.
+  const encoding = markLength(head, true) ? undefined : encodingOf(CHARSET.exec(type)?.[1] ?? "");
+  const csv = { ...(encoding && { encoding }), ...config.csv };
+  const implied = EXTENSIONS.get(`.${format}`) ?? { format: "raw" };
+  return { ...optionsOfFormat(implied, csv), single_line_json: isJsonLinesPath(`body.${format}`) };
 }
 
 function detect(config: DownloadConfig, { headers, url }: Response, start: string, target: string): Format {

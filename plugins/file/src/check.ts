@@ -1,8 +1,8 @@
 import { checkInferTypes, checkPartitions, checkRecordsAt, rollingFields } from "@mqb/dataset";
-import { checkCsv, checkEncryption, parseDelimiter } from "@mqb/formats";
+import { checkCsv, checkEncryption, isSingleByte, otherEncoding, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
 import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
-import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, modeOf, mayNameFileSet } from "./config.ts";
+import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, mayNameFileSet, modeOf } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;
 type AddDiagnostic = (problem: Problem, field: string, message: string, hint?: string) => void;
@@ -196,6 +196,14 @@ function checkSource(config: FileConfig, add: AddDiagnostic): void {
   else checkModeFields(config, add);
   if (config.compression !== "none") checkPacked("compression", "compressed", config, add);
   if (config.encryption != null) checkPacked("encryption", "encrypted", config, add);
+  const encoding = config.format === "csv" ? otherEncoding(config.csv) : undefined;
+  if (encoding && !isSingleByte(encoding) && (mode !== "consume" || removesRecords(config)))
+    add(
+      INVALID,
+      "csv",
+      `a file in ${encoding} needs mode: consume, and its records cannot be deleted`,
+      "save it as UTF-8",
+    );
   if (config.format === "csv" && mode === "subscribe" && deletes(config))
     add(INVALID, "delete", "file.format: csv cannot be combined with mode: subscribe and delete: true");
   if (config.format === "csv" && config.on_oversize === "skip")

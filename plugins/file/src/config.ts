@@ -107,9 +107,8 @@ export const fileConfig = z
         examples: ["^\\d{4}-\\d\\d-\\d\\d"],
       }),
     single_line_json: z.boolean().nullish().meta({
-      "x-mqb-side": "output",
       description:
-        "With `format: raw`, remove the line breaks from JSON payloads, so that each takes one line, and reject any other payload that is empty or contains the delimiter. A path such as `out.jsonl` turns it on.",
+        "With `format: raw`, the file is JSON Lines. A target removes the line breaks from JSON payloads, and rejects any other payload that is empty or contains the delimiter. A source stops if the file is not UTF-8, or starts with JSON that spans several lines. A path such as `orders.jsonl` turns it on.",
       default: false,
     }),
     infer_types: inferTypesConfig,

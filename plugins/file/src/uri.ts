@@ -8,7 +8,7 @@ import {
   withFormatParams,
 } from "@mqb/dataset";
 import { codecOfPath, type ExtensionOptions, isJsonLinesPath } from "@mqb/formats";
-import { type EndpointUri, errors, percentDecode, type SchemeDefinition, type Side } from "@mqb/sdk";
+import { type EndpointUri, errors, percentDecode, type SchemeDefinition } from "@mqb/sdk";
 import type { RawConfig } from "@mqb/sdk/commands";
 
 const FOLDER_PARAMS = ["extension", ...Object.keys(rollingFields)];
@@ -29,7 +29,7 @@ export const fileScheme: SchemeDefinition = {
     const isFolder = side === "output" && (path.endsWith("/") || FOLDER_PARAMS.some(hasParam));
     const implied: RawConfig = isFolder
       ? withFolderFormat({ path, extension: param("extension"), ...(compression && { compression }) }, uri, infers)
-      : { path, ...optionsOfName(path, side, infers), ...(nameCodec && { compression: nameCodec }) };
+      : { path, ...optionsOfName(path, infers), ...(nameCodec && { compression: nameCodec }) };
 
     const csv = uri.bare ? csvOfUri(implied, uri.params, side) : {};
     const isParquet = implied["format"] === "parquet" || (path.endsWith("/") && param("format") === "parquet");
@@ -38,9 +38,9 @@ export const fileScheme: SchemeDefinition = {
   },
 };
 
-function optionsOfName(path: string, side: Side, infers: boolean): RawConfig {
+function optionsOfName(path: string, infers: boolean): RawConfig {
   const format: Partial<ExtensionOptions> = infers ? impliedFormat(path) : {};
-  const lines = side === "output" && format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
+  const lines = format.format === "raw" && isJsonLinesPath(path) && { single_line_json: true };
   return { ...format, ...lines };
 }
 

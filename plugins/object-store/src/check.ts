@@ -22,14 +22,7 @@ const INPUT_ONLY = [
   "records_at",
   "source_metadata",
 ] as const;
-const OUTPUT_ONLY = [
-  "single_object",
-  "single_line_json",
-  "idempotency",
-  "date_partition",
-  "extension",
-  "fsync_interval_ms",
-] as const;
+const OUTPUT_ONLY = ["single_object", "idempotency", "date_partition", "extension", "fsync_interval_ms"] as const;
 const INVALID = "MQB_INVALID_CONFIG";
 const NO_EFFECT = "MQB_CONFIG_NO_EFFECT";
 const ON_SIDE = { input: "on a source", output: "on a target" };

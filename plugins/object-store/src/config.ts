@@ -79,14 +79,10 @@ const options = z.strictObject({
         "Writes a drain as the one object that `url` names, which appears when the input has ended. `create` fails if it exists.",
       ),
     ),
-  single_line_json: z
-    .boolean()
-    .nullish()
-    .meta(
-      output(
-        "With `format: raw`, writes each JSON payload on one line, and rejects any other payload that is empty or contains the delimiter. Default: true for the extension `jsonl`.",
-      ),
-    ),
+  single_line_json: z.boolean().nullish().meta({
+    description:
+      "With `format: raw`, the objects are JSON Lines. A target writes each JSON payload on one line, and rejects any other payload that is empty or contains the delimiter. A source stops if an object is not UTF-8, or starts with JSON that spans several lines. Default: true for the extension `jsonl`, unless a source has a `format`.",
+  }),
   infer_types: inferTypesConfig,
   idempotency: z
     .boolean()

@@ -1,5 +1,5 @@
 import { csvOfUri, ignoring, withFolderFormat, withFormatParams } from "@mqb/dataset";
-import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension } from "@mqb/formats";
+import { codecOfPath, EXTENSIONS, FORMAT_CONTROL_KEYS, formatExtension, isJsonLinesPath } from "@mqb/formats";
 import {
   API_VERSION,
   defineConnector,
@@ -44,7 +44,8 @@ function optionsOfName(name: string, side: Side, uri: EndpointUri): RawConfig {
   if (side === "output" && options) return withFolderFormat({ url: name }, uri, true);
 
   const csv = side === "input" && csvOfUri(options ?? {}, params, side);
-  return { ...options, ...csv, ...(compression && { compression }) };
+  const lines = options && isJsonLinesPath(name) && { single_line_json: true };
+  return { ...options, ...csv, ...lines, ...(compression && { compression }) };
 }
 
 /** The `object_store` endpoint, and checkpoint stores for `s3:`, `gs:` and `az:`. */

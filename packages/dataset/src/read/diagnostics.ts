@@ -9,7 +9,7 @@ import {
 } from "@mqb/formats";
 import { errors, freshId, type OpenContext } from "@mqb/sdk";
 import { datasetErrors } from "../errors.ts";
-import { warnOnce } from "../warn-once.ts";
+import { infoOnce, warnOnce } from "../warn-once.ts";
 import { ColumnNames } from "./column-names.ts";
 import type { ReadOptions, RecordSettings } from "./options.ts";
 import { type Unwrap, UnwrappingDecoder } from "./unwrap.ts";
@@ -23,8 +23,14 @@ const SIGNATURES = [
   ["Obj\x01", ".avro"],
 ] as const;
 
+/** A byte-order mark and a Latin letter. A binary record may start with the mark alone. */
+const UTF16_STARTS = [
+  [/^\xff\xfe.\0/s, "utf-16le"],
+  [/^\xfe\xff\0/, "utf-16be"],
+] as const;
+
 /** The options of a decoder, except for those of its position. */
-export interface FileDecoderOptions extends Omit<DecoderOptions, "offset" | "header"> {
+export interface FileDecoderOptions extends Omit<DecoderOptions, "offset" | "layout"> {
   readonly unwrap: Unwrap | undefined;
 }
 
@@ -35,7 +41,10 @@ export function openDecoder(options: FileDecoderOptions & DecoderOptions): Recor
 
 /** Creates the decoder options, including warnings for malformed records. */
 export function decoderOptions(
-  config: Pick<ReadOptions, "max_message_bytes" | "on_oversize" | "records_at" | "record_start" | "infer_format"> & {
+  config: Pick<
+    ReadOptions,
+    "max_message_bytes" | "on_oversize" | "records_at" | "record_start" | "infer_format" | "single_line_json"
+  > & {
     readonly path: string;
   },
   settings: RecordSettings,
@@ -54,6 +63,11 @@ export function decoderOptions(
   const unwraps = format === "json_array" || (format === "raw" && (at !== "auto" || !config.infer_format));
   return {
     format,
+    isJsonLines: config.single_line_json === true,
+    // Each title is data that is not copied, but the files of a folder need not repeat their separator.
+    onLayout: (description, hasTitle) =>
+      hasTitle ? log.info(`${path}: ${description}`) : infoOnce(context, description, `${path}: ${description}`),
+    onEmptyRows: (count) => log.info(`${path}: skipped ${count} empty row(s); csv.empty_rows=keep reads them`),
     renameColumns: ColumnNames.of(context).unify,
     unwrap: at && unwraps ? { at, isPipe: path === "/dev/stdin", onOmitted } : undefined,
     onMixedColumn: (column) =>
@@ -96,13 +110,16 @@ export function decoderOptions(
   };
 }
 
-/** Rejects data that is compressed, encrypted or Parquet but not configured as such. */
-export function checkHead(head: Uint8Array, size: number, source: string): void {
+/** Rejects data that is compressed, encrypted, UTF-16 or Parquet but not configured as such. */
+export function checkHead(head: Uint8Array, size: number, source: string, { format, csv }: RecordSettings): void {
   const codec = sniffCodec(head);
   if (codec) throw formatErrors.COMPRESSED({ source, codec });
   const start = String.fromCharCode(...head.subarray(0, 8));
   const foreign = SIGNATURES.find(([signature]) => start.startsWith(signature))?.[1];
   if (foreign) throw datasetErrors.FOREIGN_FILE({ path: source, extension: foreign });
+  const utf16 = UTF16_STARTS.find(([pattern]) => pattern.test(start))?.[1];
+  if (utf16 && !csv.encoding?.startsWith("utf-16"))
+    throw formatErrors.UTF16({ source, csvEncoding: format === "csv" ? utf16 : undefined });
   if (looksSealed(head, size)) throw formatErrors.SEALED({ source });
   if (source.endsWith(".parquet") && String.fromCharCode(...head.subarray(0, 4)) === "PAR1")
     throw errors.INVALID_CONFIG({ target: source, reason: "it is a Parquet file" }, { hint: "set format: parquet" });
@@ -121,14 +138,4 @@ export function reportOversize(
   log.warn(error.message, { offset, size });
   accounting.receive(1);
   accounting.reject(1, freshId(), error, { log: false, onError: "drop" });
-}
-
-/** Warns about a single-column CSV header that contains another common separator. */
-export function checkHeader(path: string, [first, second]: readonly string[], log: OpenContext["log"]): void {
-  const separator = second === undefined ? /[;\t|,]/.exec(first ?? "")?.[0] : undefined;
-  if (separator === undefined) return;
-  const name = separator === "\t" ? "tab" : separator;
-  log.warn(
-    `${path}: the header is one column, ${JSON.stringify(first)}; if "${name}" separates columns, set csv.separator to "${name}" or "auto"`,
-  );
 }

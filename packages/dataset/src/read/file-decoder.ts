@@ -1,27 +1,27 @@
 import { posix } from "node:path";
 import {
   type AtRestCipher,
-  type CsvStreamHeader,
+  CsvHead,
+  type CsvLayout,
   codecOfPath,
   type DecodedBatch,
   formatOf,
   isEnvelope,
   isJsonLinesPath,
   openEncryption,
-  type Packing,
   type RecordDecoder,
-  readStreamHeader,
+  recordCount,
   textColumns,
 } from "@mqb/formats";
 import { ParquetReader } from "@mqb/parquet";
-import { errors, type MessageBatch, type OpenContext } from "@mqb/sdk";
+import { errors, isMqbError, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import type { Bucket } from "../bucket.ts";
 import { datasetErrors } from "../errors.ts";
-import { checkHead, checkHeader, decoderOptions, openDecoder, reportOversize } from "./diagnostics.ts";
+import { checkHead, decoderOptions, openDecoder, reportOversize } from "./diagnostics.ts";
 import { download } from "./download.ts";
 import type { DataFile } from "./listing.ts";
-import { optionsOfFile, type ReadOptions, settingsOf } from "./options.ts";
+import { optionsOfFile, type ReadOptions, type RecordSettings, settingsOf } from "./options.ts";
 import { createStamp, withOrigin } from "./origin.ts";
 import { unpack } from "./unpack.ts";
 
@@ -29,7 +29,6 @@ import { unpack } from "./unpack.ts";
 const RANGE_BYTES = 2 * 1024 * 1024;
 /** The size of a range when only a header or footer is needed. */
 const PEEK_BYTES = 64 * 1024;
-const MAX_HEADER_BYTES = 1024 * 1024;
 const MAX_EXPANSION = 20;
 const SKIP_RECORDS = 4096;
 /** The beginning of a record in the formats `normal`, `json` and `text`. */
@@ -38,12 +37,13 @@ const ENVELOPE_BYTES = 128;
 /** The names that the outputs of mqb and mq-bridge give to their files. */
 const OUTPUT_NAME = /^part-|[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-/;
 
-/** Consecutive records of a file. */
+/** Records of a file, in order. */
 export interface Records {
   /** Not empty. */
   readonly batch: MessageBatch;
-  /** The index of the first record in the file. Skipped oversized records count. */
+  /** The index of the first record in the file. Skipped records count. */
   readonly first: number;
+  readonly numbers?: DecodedBatch["numbers"];
   /** The format that they were read in. */
   readonly format: ReadOptions["format"];
   /** Recycles the batch's memory. */
@@ -114,7 +114,7 @@ export class FileDecoder {
     if (options.format === "parquet" || options.format === "csv") {
       const own =
         options.format === "csv"
-          ? describeCsv((await this.readHeader(file, options, signal))?.columns, options.csv)
+          ? describeCsv((await this.readLayout(file, options, signal))?.columns, options.csv)
           : (await this.openParquet(file, PEEK_BYTES, signal)).description;
       const { columns, fields = columns.map(({ name }) => name) } = own;
       const added = partitions.filter(({ name }) => !fields.includes(name));
@@ -122,7 +122,7 @@ export class FileDecoder {
     }
     const unknown = { columns: [], primaryKey: [], partial: true };
     if (partitions.length === 0 || isEnvelope(formatOf(options.format))) return unknown;
-    for await (const head of this.content(file, settingsOf(options, this.cipher).packing, PEEK_BYTES, signal)) {
+    for await (const head of this.content(file, settingsOf(options, this.cipher), PEEK_BYTES, signal)) {
       if (hasEnvelopes(this.options, file.name, head)) break;
       // Records that have the field themselves keep it, with a type of their own.
       return { ...unknown, columns: partitions.filter(({ name }) => !head.includes(JSON.stringify(name))) };
@@ -130,21 +130,21 @@ export class FileDecoder {
     return unknown;
   }
 
-  private async readHeader(
-    file: DataFile,
-    options: ReadOptions,
-    signal?: AbortSignal,
-  ): Promise<CsvStreamHeader | undefined> {
-    const { csv, delimiter, packing } = settingsOf(options, this.cipher);
-    let head = Buffer.alloc(0);
-    // The parser may modify its input.
-    const parse = (isFinal: boolean) => readStreamHeader(csv, delimiter, Buffer.from(head), isFinal);
-    for await (const chunk of this.content(file, packing, PEEK_BYTES, signal)) {
-      head = Buffer.concat([head, chunk]);
-      const header = parse(false);
-      if (header || head.length >= MAX_HEADER_BYTES) return header;
+  /** Returns `undefined` if the file has no header, or an error that `decode` reports. */
+  private async readLayout(file: DataFile, options: ReadOptions, signal?: AbortSignal): Promise<CsvLayout | undefined> {
+    const settings = settingsOf(options, this.cipher);
+    const head = new CsvHead({ ...settings, source: file.name, maxMessageBytes: options.max_message_bytes });
+    try {
+      for await (const chunk of this.content(file, settings, PEEK_BYTES, signal)) {
+        head.feed(chunk);
+        const layout = head.layout("open");
+        if (layout) return layout;
+      }
+      return head.layout("ended");
+    } catch (error) {
+      if (isMqbError(error) && error.kind === "permanent" && error.code.startsWith("MQB_FORMATS_")) return undefined;
+      throw error;
     }
-    return parse(true);
   }
 
   /**
@@ -184,17 +184,22 @@ export class FileDecoder {
           stamp && ((index, offset, into) => stamp(first + index, offset, into)),
         );
         if (!decoded) return undefined;
-        const { batch, oversize, release } = decoded;
-        count += oversize ? 1 : batch.length;
+        const { batch, oversize, numbers, release } = decoded;
+        count += recordCount(decoded);
         if (first < skip) continue;
         if (oversize) this.reportOnce(file, oversize);
         if (batch.length === 0) continue;
-        if (first === 0) checkHeader(path, decoder!.header?.columns ?? [], this.context.log);
-        return { batch: withOrigin(batch, path, first, false), first, format: options.format, release };
+        return {
+          batch: withOrigin(batch, path, first, false, numbers),
+          first,
+          numbers,
+          format: options.format,
+          release,
+        };
       }
     };
-    const { packing } = settingsOf(options, this.cipher);
-    for await (const chunk of this.content(file, packing, RANGE_BYTES, signal, (part) => (this.fraction = part))) {
+    const stored = settingsOf(options, this.cipher);
+    for await (const chunk of this.content(file, stored, RANGE_BYTES, signal, (part) => (this.fraction = part))) {
       if (!decoder) {
         if (hasEnvelopes(this.options, path, chunk)) options = { ...options, format: "normal" };
         const settings = settingsOf(options, this.cipher);
@@ -226,7 +231,12 @@ export class FileDecoder {
     const chunks: Buffer[] = [];
     if (!cipher) chunks.push(await download(bucket, file, 0, file.size, signal));
     else
-      for await (const chunk of this.content(file, { cipher, compression: undefined }, RANGE_BYTES, signal))
+      for await (const chunk of this.content(
+        file,
+        settingsOf({ format: "raw", compression: "none" }, cipher),
+        RANGE_BYTES,
+        signal,
+      ))
         chunks.push(chunk);
     const bytes = Buffer.concat(chunks);
     return ParquetReader.open({
@@ -243,15 +253,16 @@ export class FileDecoder {
     return limit * MAX_EXPANSION;
   }
 
-  /** Yields the decrypted and decompressed bytes of a file. */
+  /** Yields the decrypted and decompressed bytes of a file, with text as UTF-8. */
   private async *content(
     file: DataFile,
-    packing: Packing,
+    settings: RecordSettings,
     rangeBytes: number,
     signal: AbortSignal | undefined,
     onProgress?: (fraction: number) => void,
   ): AsyncGenerator<Buffer> {
     const limit = this.checkSize(file);
+    const { packing } = settings;
     const isPacked = packing.compression !== undefined || packing.cipher !== undefined;
     const { bucket } = this;
     const request = (start: number): Promise<Buffer> => {
@@ -266,7 +277,7 @@ export class FileDecoder {
         const end = start + range.length;
         ahead = end < file.size && rangeBytes === RANGE_BYTES ? request(end) : undefined;
         onProgress?.(start / file.size);
-        if (start === 0 && !isPacked) checkHead(range, file.size, file.name);
+        if (start === 0 && !isPacked) checkHead(range, file.size, file.name, settings);
         yield range;
       }
     };

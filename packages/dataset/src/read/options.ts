@@ -11,6 +11,7 @@ import {
   type FormatName,
   formatExtension,
   formatOf,
+  isJsonLinesPath,
   type Packing,
   parseDelimiter,
   type RecordFormat,
@@ -64,6 +65,7 @@ export interface FormatOptions {
   readonly compression: NonNullable<Packing["compression"]> | "none";
   readonly csv?: CsvConfig | null | undefined;
   readonly delimiter?: string | null | undefined;
+  readonly single_line_json?: boolean | null | undefined;
 }
 
 /** The options of an input, as both endpoints name them. */
@@ -81,28 +83,31 @@ export interface RecordSettings {
   readonly delimiter: Buffer;
   readonly csv: CsvSettings;
   readonly packing: Packing;
-  /** Records are compressed or encrypted. */
+  /** Records are compressed, encrypted or transcoded, so their offsets are not those of the stored bytes. */
   readonly isPacked: boolean;
 }
 
 /** Resolves validated options. */
 export function settingsOf(options: FormatOptions, cipher: AtRestCipher | undefined): RecordSettings {
   const compression = options.compression === "none" ? undefined : options.compression;
+  // The `csv` block is ignored for other formats.
+  const csv = csvSettings(options.format === "csv" ? (options.csv ?? undefined) : undefined);
+  const { encoding } = csv;
   return {
     format: formatOf(options.format as FormatName),
     delimiter: parseDelimiter(options.delimiter)!,
-    // The `csv` block is ignored for other formats.
-    csv: csvSettings(options.format === "csv" ? (options.csv ?? undefined) : undefined),
-    packing: { compression, cipher },
-    isPacked: compression !== undefined || cipher !== undefined,
+    csv,
+    packing: { encoding, compression, cipher },
+    isPacked: (encoding ?? compression ?? cipher) !== undefined,
   };
 }
 
 /**
- * A format that follows from a name is not bound to the defaults of mq-bridge: nulls and nested objects survive a round trip.
+ * A format that follows from a name is not bound to the defaults of mq-bridge: nulls and nested objects survive a round trip,
+ * and a file is read as people save it.
  */
 const LOSSLESS_CSV = {
-  input: { null: "", separator: "auto" },
+  input: { null: "", separator: "auto", skip: "auto", empty_rows: "skip", trim: true },
   output: { nested: "json" },
 } as const;
 
@@ -159,7 +164,8 @@ export function optionsOfFile<Options extends ReadOptions>(options: Options, pat
   if (!options.infer_format) return options;
   const implied = formatOfPath(path);
   const compression = implied.format === "parquet" ? "none" : (codecOfPath(path) ?? "none");
-  return { ...options, ...optionsOfFormat(implied, options.csv), compression };
+  const isJsonLines = options.single_line_json ?? isJsonLinesPath(path);
+  return { ...options, ...optionsOfFormat(implied, options.csv), compression, single_line_json: isJsonLines };
 }
 
 /** The options for a format that was inferred. The configured `csv` block takes precedence. */

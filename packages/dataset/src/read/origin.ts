@@ -1,3 +1,4 @@
+import { type DecodedBatch, recordsBefore } from "@mqb/formats";
 import { batchOf, type MessageBatch } from "@mqb/sdk";
 
 export interface StampOptions {
@@ -28,7 +29,13 @@ export function createStamp(
  * Names the records of a batch in errors and, with `positions`, in their metadata.
  * @param first The index of the batch's first record in the file.
  */
-export function withOrigin(batch: MessageBatch, path: string, first: number, positions: boolean): MessageBatch {
+export function withOrigin(
+  batch: MessageBatch,
+  path: string,
+  first: number,
+  positions: boolean,
+  numbers?: DecodedBatch["numbers"],
+): MessageBatch {
   const stamp = createStamp({ path, positions, epoch: undefined, offsets: false });
   const stamped =
     stamp &&
@@ -38,6 +45,6 @@ export function withOrigin(batch: MessageBatch, path: string, first: number, pos
       return message.with({ metadata });
     });
   const result = stamped ? batchOf(stamped) : batch;
-  result.locate = (index) => `record ${first + index + 1} of ${path}`;
+  result.locate = (index) => `record ${first + recordsBefore(numbers, index) + 1} of ${path}`;
   return result;
 }

@@ -1,4 +1,5 @@
 import { requireCodec } from "@mqb/codecs";
+import { recordsBefore } from "@mqb/formats";
 import { batchOf, type CursorReader, freshId, isMqbError, type OpenContext, type Page } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import { datasetErrors } from "../errors.ts";
@@ -260,11 +261,11 @@ export class DatasetReader implements CursorReader {
         // The batch may have been decoded for an earlier, larger read.
         if (held.batch.length > this.max) [records, held] = splitRecords(held, this.max);
         else held = await next();
-        const { batch, first, release } = records;
+        const { batch, first, numbers, release } = records;
         endsFile = !held && !failure;
         if (endsFile) pass.complete(file);
-        const position = endsFile ? pass.position : within(first + batch.length);
-        const positionBefore = (index: number): string => within(first + index);
+        const position = endsFile ? pass.position : within(first + recordsBefore(numbers, batch.length - 1) + 1);
+        const positionBefore = (index: number): string => within(first + recordsBefore(numbers, index));
         yield { batch, position, positionBefore, endsFile, ...(release && { unsafeRecycle: release }) };
       }
       if (failure) throw failure.error;
@@ -288,11 +289,11 @@ function hasContents({ size }: DataFile): boolean {
   return size > 0;
 }
 
-function splitRecords({ batch, first, format }: Records, at: number): [Records, Records] {
+function splitRecords({ batch, first, numbers, format }: Records, at: number): [Records, Records] {
   const indices = Uint32Array.from({ length: batch.length }, (_, index) => index);
   return [
-    { batch: batch.select(indices.subarray(0, at)), first, format },
-    { batch: batch.select(indices.subarray(at)), first: first + at, format },
+    { batch: batch.select(indices.subarray(0, at)), first, numbers, format },
+    { batch: batch.select(indices.subarray(at)), first, numbers: (numbers ?? indices).subarray(at), format },
   ];
 }
 

@@ -1,6 +1,6 @@
 import { openUnpacker, type Packing } from "@mqb/formats";
 
-/** Yields the decrypted and decompressed bytes of `chunks`. `name` identifies them in errors. */
+/** Yields the decrypted and decompressed bytes of `chunks`, with text as UTF-8. `name` identifies them in errors. */
 export async function* unpack(chunks: AsyncIterable<Buffer>, packing: Packing, name: string): AsyncGenerator<Buffer> {
   const unpacker = await openUnpacker(packing, name);
   if (!unpacker) return yield* chunks;

@@ -1,8 +1,9 @@
-import type { MessageBatch } from "@mqb/core/plugin";
+import { batchOf, type MessageBatch } from "@mqb/core/plugin";
 import type { OversizeRecord } from "@mqb/kernel";
 import type { CsvSettings } from "../csv-dialect.ts";
 import type { NonEnvelopeReason } from "../envelope/parse.ts";
 import type { RecordFormat } from "../format.ts";
+import type { CsvLayout } from "./layout/find-layout.ts";
 
 export interface DecodedBatch {
   readonly batch: MessageBatch;
@@ -12,12 +13,32 @@ export interface DecodedBatch {
   offsetAfter(index: number): number;
   /** A record that was skipped because it is too long. If set, the batch is empty. */
   readonly oversize?: OversizeRecord;
+  /** The number of titles and empty rows that were skipped. If set, the batch is empty. */
+  readonly skipped?: number;
+  /** Set if rows between the messages were skipped: for each message, the number of the batch's records before it. */
+  readonly numbers?: Uint32Array | undefined;
   /** Recycles the batch's memory. Optional; call it at most once, when the batch is no longer referenced. */
   release?(): void;
 }
 
+/** A batch that stands for `count` records which end at `offset`, and become no messages. */
+export function skippedRecords(count: number, offset: number): DecodedBatch {
+  return { batch: batchOf([]), offset, offsetAfter: () => offset, skipped: count };
+}
+
+/** The number of the batch's records before message `index`. Skipped records count, because stored positions count them. */
+export function recordsBefore(numbers: DecodedBatch["numbers"], index: number): number {
+  return numbers?.[index] ?? index;
+}
+
+/** The number of records that a batch stands for, including skipped ones. */
+export function recordCount(decoded: Pick<DecodedBatch, "batch" | "oversize" | "skipped" | "numbers">): number {
+  const { batch, oversize, skipped, numbers } = decoded;
+  return oversize ? 1 : (skipped ?? recordsBefore(numbers, batch.length - 1) + 1);
+}
+
 /**
- * Provides source metadata for a record, given its batch index and end offset. Called lazily when the metadata is read.
+ * Provides source metadata for a record, given its `recordsBefore` and end offset. Called lazily when the metadata is read.
  */
 export type Stamp = (index: number, offsetAfter: number, into: Map<string, string>) => void;
 
@@ -36,8 +57,8 @@ export interface RecordDecoder {
   readonly offset: number;
   /** The number of bytes of an incomplete record that were fed so far. */
   readonly pending: number;
-  /** For `csv`: the columns and the separator, once the header was read. */
-  readonly header?: CsvStreamHeader | undefined;
+  /** For `csv`: the layout, once it is known. */
+  readonly layout?: CsvLayout | undefined;
   /** Whether a record is withheld only because later input may still change it. Default: `false`. */
   readonly holdsRecord?: boolean;
   /** Lets `take` return the withheld record without ending the input. */
@@ -50,18 +71,24 @@ export interface DecoderOptions {
   readonly csv: CsvSettings;
   /** For `raw`: matches the first line of a record. Other lines continue the record before them. */
   readonly recordStart?: RegExp | undefined;
+  /** For `raw`: the stream is JSON Lines, and so must be UTF-8. */
+  readonly isJsonLines?: boolean;
   /** Names the stream in errors. */
   readonly source: string;
   /** The offset of the first chunk. A byte-order mark and a CSV header are expected only at offset 0. */
   readonly offset: number;
-  /** The CSV header, when resuming after it. */
-  readonly header?: CsvStreamHeader;
+  /** The layout of a CSV file. Required when resuming after its header. */
+  readonly layout?: CsvLayout | undefined;
   /** Gives the columns of a CSV header the names that they have in the records. */
   readonly renameColumns?: (header: readonly string[]) => readonly string[];
   readonly maxMessageBytes: number;
   readonly onOversize: "fail" | "skip";
   /** Called once per kind if a record is not an envelope. The whole record becomes the payload. */
   readonly onNonEnvelope?: (kind: NonEnvelopeReason, offset: number) => void;
+  /** Called once if the layout of a CSV file is not the plain one. */
+  readonly onLayout?: (description: string, hasTitle: boolean) => void;
+  /** Called with the number of empty CSV rows that were skipped since the last call. */
+  readonly onEmptyRows?: (count: number) => void;
   /** Called per batch and kind for CSV rows that have too few or too many fields. */
   readonly onRagged?: (rows: RaggedReport) => void;
   /** Called once per CSV column in which some cells were converted to a number or date, and others are text. */
@@ -70,11 +97,6 @@ export interface DecoderOptions {
   readonly onNullText?: (text: string) => void;
   /** With `csv.backslash_null`: called once if the input has such a cell, which other writers mean as text. */
   readonly onBackslashNull?: () => void;
-}
-
-export interface CsvStreamHeader {
-  readonly columns: readonly string[];
-  readonly separator: number;
 }
 
 export interface RaggedReport {

@@ -7,7 +7,6 @@ import { RAW_METADATA, stampFields } from "./lines.ts";
 
 const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('",\\[]{}');
 const [SPACE, LINE_FEED, RETURN, TAB, COLON] = Buffer.from(" \n\r\t:");
-const BOM = Buffer.of(0xef, 0xbb, 0xbf);
 const MIN_BUFFER = 64 * 1024;
 
 /** `values` is a stream that is not an array: one object, or several in a row as in JSON Lines. */
@@ -40,10 +39,10 @@ export class JsonArrayDecoder implements RecordDecoder {
   private ended = false;
   private failure: Error | undefined;
 
-  constructor(options: DecoderOptions) {
+  constructor(options: DecoderOptions, isAtStart: boolean) {
     this.options = options;
     this.offset = this.base = options.offset;
-    this.mode = options.offset > 0 ? "resumed" : "start";
+    this.mode = isAtStart ? "start" : "resumed";
   }
 
   get pending(): number {
@@ -159,7 +158,6 @@ export class JsonArrayDecoder implements RecordDecoder {
     const { mode } = this;
     if (mode === "array") return true;
     if (mode === "closed") throw this.invalid(offset, "data follows the end of the array");
-    if (mode === "start" && byte === BOM[offset]) return false;
     if (mode === "start" && byte === OPEN_ARRAY) this.mode = "first";
     else if (mode === "resumed" && byte === COMMA) this.mode = "array";
     else if ((mode === "resumed" || mode === "first") && byte === CLOSE_ARRAY) this.mode = "closed";
@@ -175,7 +173,8 @@ export class JsonArrayDecoder implements RecordDecoder {
     this.checkSize();
     const { itemStart } = this;
     const { bytes: out, length } = this.out;
-    if (!isUtf8(out.subarray(itemStart, length))) throw this.invalid(this.itemOffset, "this item is not valid UTF-8");
+    if (!isUtf8(out.subarray(itemStart, length)))
+      throw formatErrors.JSON_NOT_UTF8({ source: this.options.source, offset: offsetAfter });
     if (!isJson(out, itemStart, length, this.stack)) throw this.invalid(this.itemOffset, "this item is not valid JSON");
     this.itemStart = length;
     return offsetAfter;

@@ -1,7 +1,7 @@
 import { batchOf, type Metadata, type Slab } from "@mqb/core/plugin";
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
-import { detectBom, RecordSplitter, type SplitSlab } from "@mqb/kernel";
-import { formatErrors, toFormatError } from "../errors.ts";
+import { RecordSplitter, type SplitSlab } from "@mqb/kernel";
+import { toFormatError } from "../errors.ts";
 import { ORIGINAL_FORMAT } from "../format.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
 
@@ -13,17 +13,14 @@ export abstract class LineDecoder implements RecordDecoder {
   readonly keepsChunks = true;
   private readonly splitter: RecordSplitter;
   private readonly source: string;
-  private started: boolean;
 
   constructor(options: DecoderOptions, skipEmpty = true) {
     const lines = options.delimiter.length === 1 && options.delimiter[0] === 10;
     this.source = options.source;
-    this.started = options.offset > 0;
     this.splitter = new RecordSplitter({
       delimiter: options.delimiter,
       dropCr: lines,
       skipEmpty,
-      dropBom: true,
       maxRecordBytes: options.maxMessageBytes,
       onOversize: options.onOversize === "skip" ? "report" : "throw",
       offset: options.offset,
@@ -39,7 +36,6 @@ export abstract class LineDecoder implements RecordDecoder {
   }
 
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
-    if (!this.started) this.rejectUtf16(bytes, start, end);
     this.splitter.feed(bytes, start, end);
   }
 
@@ -61,16 +57,6 @@ export abstract class LineDecoder implements RecordDecoder {
   }
 
   protected abstract decode(slab: SplitSlab, stamp: Stamp | undefined): DecodedBatch;
-
-  /** A binary record may start with the bytes of a byte-order mark, so a UTF-16 character must follow too. */
-  private rejectUtf16(bytes: Buffer, start: number, end: number): void {
-    if (end - start < 4) return;
-    this.started = true;
-    const bom = detectBom(bytes, start);
-    if (bom !== "utf-16le" && bom !== "utf-16be") return;
-    const highByte = bytes[start + (bom === "utf-16le" ? 3 : 2)];
-    if (highByte === 0) throw formatErrors.UTF16({ source: this.source });
-  }
 }
 
 /** `raw`: the record is the payload. */

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { type CodecName, codecErrors } from "@mqb/codecs";
 import { unpack } from "@mqb/dataset";
-import { createDecoder, formatErrors, type Packing } from "@mqb/formats";
+import { endsWithinQuotes, type Packing } from "@mqb/formats";
 import { codeOf } from "@mqb/sdk";
 import type { RecordSettings } from "../config.ts";
 import { fileErrors } from "../errors.ts";
@@ -15,7 +15,6 @@ const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024;
 /** Maximum number of candidate members, tried from the end. */
 const MAX_CANDIDATES = 16;
 const MAX_FRAMES = 20_000;
-const ROWS_PER_TAKE = 4096;
 const LENGTH_BYTES = 8;
 const MAX_DELIMITER_BYTES = 16;
 const EMPTY: Buffer = Buffer.alloc(0);
@@ -50,36 +49,10 @@ export async function missingDelimiter(
   return delimiter.subarray(present);
 }
 
-/**
- * Reads a whole CSV file, because only its start tells whether a quote opens or closes a field.
- * @throws A `config` error if it ends within a quoted field, which would swallow the appended rows.
- */
+/** @throws A `config` error if a CSV file ends within a quoted field, which would swallow the appended rows. */
 export async function checkQuotesClosed(path: string, { csv, delimiter, packing }: RecordSettings): Promise<void> {
-  const decoder = createDecoder({
-    format: "csv",
-    delimiter,
-    // Only the quotes matter, so accept any bytes and any number of cells.
-    csv: { ...csv, header: true, columns: [], encoding: "latin1", onRagged: "warn" },
-    source: path,
-    offset: 0,
-    maxMessageBytes: csv.maxFieldBytes,
-    onOversize: "fail",
-  });
-  const discardRows = (): void => {
-    for (let rows = decoder.take(ROWS_PER_TAKE); rows; rows = decoder.take(ROWS_PER_TAKE)) rows.release?.();
-  };
-
-  try {
-    for await (const chunk of unpack(createReadStream(path), packing, path)) {
-      decoder.feed(chunk);
-      discardRows();
-    }
-    decoder.end();
-    discardRows();
-  } catch (error) {
-    // Ignore the file's other defects, because appending does not make them worse.
-    if (codeOf(error) === formatErrors.UNTERMINATED_QUOTE.code) throw cutOff(path, "a quoted field");
-  }
+  const chunks = unpack(createReadStream(path), packing, path);
+  if (await endsWithinQuotes(csv, delimiter, chunks)) throw cutOff(path, "a quoted field");
 }
 
 function cutOff(path: string, what: string): Error {

@@ -15,7 +15,7 @@ export interface CompactingReader {
   /** The length of the prefix of that file that this reader must not remove. */
   retained: number;
   /** Returns the size of the CSV header, which is retained. If it is unknown, nothing can be removed. */
-  headerLength(fd: number): Promise<number | undefined>;
+  headerLength(): number | undefined;
 }
 
 const MAX_RECHECK_MS = 1000;
@@ -119,7 +119,7 @@ export class FileCompactor {
     // An unlinked or renamed file is only read to its end.
     if ((await statIfExists(this.path))?.ino !== stats.ino) return;
     if (readers.some(({ file }) => file.inode !== stats.ino || !file.isOpen)) return;
-    const header = await first.headerLength(fd);
+    const header = first.headerLength();
     if (header === undefined) return;
     const from = Math.max(header, Math.min(...readers.map(({ retained }) => retained)));
     const to = Math.min(...readers.map(ackedPosition));

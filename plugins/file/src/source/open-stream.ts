@@ -1,6 +1,5 @@
 import {
   checkHead,
-  checkHeader,
   createStamp,
   decoderOptions,
   describeCsv,
@@ -8,11 +7,11 @@ import {
   reportOversize,
   withOrigin,
 } from "@mqb/dataset";
-import { type DecodedBatch, openUnpacker, type RecordDecoder, SNIFF_BYTES } from "@mqb/formats";
+import { type DecodedBatch, openUnpacker, type RecordDecoder, recordCount, SNIFF_BYTES } from "@mqb/formats";
 import { type Consumer, type EndpointStatus, type OpenContext, sessionKey } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import { within } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, HELD_RECORD_MS, modeOf, recordSettings } from "../config.ts";
+import { deletes, type FileConfig, HELD_RECORD_MS, modeOf, type RecordSettings, recordSettings } from "../config.ts";
 import { notRegularError } from "../errors.ts";
 import { ChunkDecoder } from "./chunk-decoder.ts";
 import { FileConsumer, type RecordSource } from "./consumer.ts";
@@ -67,7 +66,9 @@ class StreamRecords implements RecordSource {
   static async open(stream: StreamInput, config: FileConfig, context: OpenContext): Promise<StreamRecords> {
     const settings = recordSettings(config, context);
     const unpacker = await openUnpacker(settings.packing, config.path);
-    const bytes = unpacker ? new DecompressedInput(stream, unpacker, 0) : new SniffedInput(stream, config.path);
+    const { compression, cipher } = settings.packing;
+    const stored = compression || cipher ? stream : new SniffedInput(stream, config.path, settings);
+    const bytes = unpacker ? new DecompressedInput(stored, unpacker, 0) : stored;
     const decoder = openDecoder({ ...decoderOptions(config, settings, context), offset: 0 });
     return new StreamRecords(stream, bytes, decoder, config, context);
   }
@@ -108,7 +109,7 @@ class StreamRecords implements RecordSource {
 
   async describe(): Promise<TableDescription[]> {
     const { format, csv } = this.config;
-    return format === "csv" ? [describeCsv(this.decoder.header?.columns, csv)] : [];
+    return format === "csv" ? [describeCsv(this.decoder.layout?.columns, csv)] : [];
   }
 
   status(): EndpointStatus {
@@ -121,21 +122,25 @@ class StreamRecords implements RecordSource {
     return this.stream.close();
   }
 
-  /** With `record_start`, waits for the next chunk, and returns whether the last record has ended by that timeout. */
+  /** With `record_start` or at the start of CSV, waits for the next chunk, and returns whether the last record has ended by that timeout. */
   private async pausesWithinRecord(): Promise<boolean> {
-    if (this.config.record_start == null || !this.decoder.holdsRecord) return false;
+    const { record_start: recordStart, format } = this.config;
+    if ((recordStart == null && format !== "csv") || !this.decoder.holdsRecord) return false;
     return !(await within(this.context.clock, HELD_RECORD_MS, this.chunks.readAhead()));
   }
 
-  private toRecords({ batch, oversize, release }: DecodedBatch): Records {
+  private toRecords(decoded: DecodedBatch): Records {
+    const { batch, oversize, numbers, release } = decoded;
     const { path } = this.config;
     const first = this.count;
-    this.count += oversize ? 1 : batch.length;
+    this.count += recordCount(decoded);
     if (oversize) reportOversize(path, oversize, this.context);
     if (batch.length === 0) return { batch };
 
-    if (first === 0) checkHeader(path, this.decoder.header?.columns ?? [], this.context.log);
-    return { batch: withOrigin(batch, path === "/dev/stdin" ? "standard input" : path, first, false), release };
+    return {
+      batch: withOrigin(batch, path === "/dev/stdin" ? "standard input" : path, first, false, numbers),
+      release,
+    };
   }
 }
 
@@ -143,9 +148,11 @@ class StreamRecords implements RecordSource {
 class SniffedInput implements ByteInput {
   private readonly inner: ByteInput;
   private readonly path: string;
+  private readonly settings: RecordSettings;
   private isChecked = false;
 
-  constructor(inner: ByteInput, path: string) {
+  constructor(inner: ByteInput, path: string, settings: RecordSettings) {
+    this.settings = settings;
     this.inner = inner;
     this.path = path;
   }
@@ -155,7 +162,12 @@ class SniffedInput implements ByteInput {
     if (chunk !== "end" && !this.isChecked) {
       this.isChecked = true;
       const { bytes, start, end } = chunk;
-      checkHead(bytes.subarray(start, Math.min(end, start + SNIFF_BYTES)), Number.MAX_SAFE_INTEGER, this.path);
+      checkHead(
+        bytes.subarray(start, Math.min(end, start + SNIFF_BYTES)),
+        Number.MAX_SAFE_INTEGER,
+        this.path,
+        this.settings,
+      );
     }
     return chunk;
   }

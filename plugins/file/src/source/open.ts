@@ -1,12 +1,11 @@
 import { realpath } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { datasetErrors, isPattern } from "@mqb/dataset";
-import { headerEnd } from "@mqb/formats";
 import { type Consumer, errors, freshId, type OpenContext, type Shared, sessionKey } from "@mqb/sdk";
 import { GroupCommit } from "@mqb/state";
-import { deletes, type FileConfig, MAX_HEADER_BYTES, modeOf, pathOf } from "../config.ts";
+import { deletes, type FileConfig, modeOf, pathOf } from "../config.ts";
 import { isDirectoryError, notReadable } from "../errors.ts";
-import { endOfLast, readAt, statIfExists } from "../fs-calls.ts";
+import { endOfLast, statIfExists } from "../fs-calls.ts";
 import { pathLock } from "../paths.ts";
 import { type CompactingReader, FileCompactor } from "./compactor.ts";
 import { FileConsumer } from "./consumer.ts";
@@ -64,7 +63,6 @@ class FileSource implements FollowerHooks {
   private compactor: Shared<FileCompactor> | undefined;
   private compactingReader: CompactingReader | undefined;
   private group: { holder: FileSource | undefined } | undefined;
-  private warnedAboutHeader = false;
 
   constructor(config: FileConfig, selection: Selection, context: OpenContext) {
     this.config = config;
@@ -339,26 +337,15 @@ class FileSource implements FollowerHooks {
       file,
       // Records that precede a subscription are retained.
       retained: modeOf(this.config) === "subscribe" ? file.acked.offset : 0,
-      headerLength: (fd) => this.headerLength(fd),
+      headerLength: () => this.headerLength(),
     };
     this.compactor.value.join(this.compactingReader);
   }
 
   /** Uses the decoder's header length, because a different parse could split the header. */
-  private async headerLength(fd: number): Promise<number | undefined> {
-    const { format, header, hasDelivered } = this.compactingReader!.file;
-    const { csv, delimiter } = format.settings;
+  private headerLength(): number | undefined {
+    const { format, layout, hasDelivered } = this.compactingReader!.file;
     if (format.settings.format !== "csv") return 0;
-    if (!header || !hasDelivered) return undefined;
-
-    const head = await readAt(fd, 0, MAX_HEADER_BYTES);
-    const end = headerEnd({ ...csv, separator: header.separator }, delimiter, head);
-    if (end !== undefined || this.warnedAboutHeader) return end;
-    this.warnedAboutHeader = true;
-    const path = this.config.path;
-    this.context.log.warn(
-      `${path}: no records are removed, because its CSV header does not end within ${MAX_HEADER_BYTES} bytes`,
-    );
-    return undefined;
+    return hasDelivered ? layout?.start.offset : undefined;
   }
 }

@@ -2,8 +2,9 @@ import type { DecodedBatch, Stamp } from "@mqb/formats";
 import type { FileFormat } from "./formats.ts";
 import type { Progress } from "./position.ts";
 
-/** Consecutive records of a file, or one that is skipped because of its size. */
-export interface FileRecords extends Pick<DecodedBatch, "batch" | "oversize" | "release" | "offsetAfter"> {
+/** The next records of a file. The batch is empty if they are all skipped. */
+export interface FileRecords
+  extends Pick<DecodedBatch, "batch" | "oversize" | "skipped" | "numbers" | "release" | "offsetAfter"> {
   /** The progress after the last of them. */
   readonly end: Progress;
   /** Returns the progress after the first `count`. */

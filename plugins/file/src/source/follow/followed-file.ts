@@ -1,6 +1,6 @@
 import { type BigIntStats, constants } from "node:fs";
 import { basename } from "node:path";
-import type { CsvStreamHeader } from "@mqb/formats";
+import type { CsvLayout } from "@mqb/formats";
 import type { Clock } from "@mqb/sdk";
 import { isMissing } from "../../errors.ts";
 import { close, fstat, open } from "../../fs-calls.ts";
@@ -74,8 +74,8 @@ export class FollowedFile {
   readonly input = new RegularInput();
   /** The decoder that continues at `delivered`, if one is open. */
   reader: FileReader | undefined;
-  /** The CSV header, once it was read. */
-  header: CsvStreamHeader | undefined;
+  /** That of a CSV file, once it was read. */
+  layout: CsvLayout | undefined;
   /** Monotonic times in milliseconds: when it was last opened or read, first seen, and last seen to change. */
   usedAt: number;
   private readonly seenAt: number;

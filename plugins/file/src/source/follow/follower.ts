@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { Readable } from "node:stream";
 import { createStamp, DatasetColumns, FileDecoder, reportOversize } from "@mqb/dataset";
-import type { Stamp } from "@mqb/formats";
+import { type DecodedBatch, recordCount, recordsBefore, type Stamp } from "@mqb/formats";
 import { type EndpointStatus, isMqbError, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import { type FileConfig, HELD_RECORD_MS, modeOf, QUIET_MS } from "../../config.ts";
@@ -268,7 +268,9 @@ export class Follower implements RecordSource {
   /** Whether a file of a drop folder ends within a line. Compressed data and JSON documents show their own end. */
   private awaitsUpload({ withheldBytes, format: { config, settings } }: FollowedFile): boolean {
     const { isDropFolder, isDraining } = this.table.options;
-    const hasOwnEnd = settings.isPacked || config.format === "json_array" || config.format === "parquet";
+    const { compression, cipher } = settings.packing;
+    const hasOwnEnd =
+      (compression ?? cipher) !== undefined || config.format === "json_array" || config.format === "parquet";
     return isDropFolder && !isDraining && withheldBytes > 0 && !hasOwnEnd;
   }
 
@@ -373,23 +375,21 @@ export class Follower implements RecordSource {
   }
 
   private deliver({ file, reader, addFields }: Turn, records: FileRecords): Records {
-    const { oversize, release, end } = records;
+    const { oversize, numbers, release, end } = records;
     const { run } = this;
     const first = this.count;
     const firstInFile = file.delivered.records;
-    this.count += oversize ? 1 : records.batch.length;
+    this.count += recordCount(records);
     file.deliver(end);
 
     const onAcked = acknowledging(file, end, run, this.count);
-    if (oversize) {
-      reportOversize(file.label, oversize, this.context);
-      return { batch: records.batch, onAcked };
-    }
+    if (oversize) reportOversize(file.label, oversize, this.context);
+    if (records.batch.length === 0) return { batch: records.batch, onAcked };
 
     const batch = addFields(records.batch, reader.format);
-    batch.locate = locating(file.label, firstInFile, records.offsetAfter);
+    batch.locate = locating(file.label, firstInFile, records.offsetAfter, numbers);
     const onPartAcked = (count: number): void =>
-      acknowledging(file, records.progressAfter(count), run, first + count)();
+      acknowledging(file, records.progressAfter(count), run, first + recordsBefore(numbers, count - 1) + 1)();
     return { batch, release, onAcked, onPartAcked };
   }
 
@@ -448,9 +448,14 @@ function acknowledging(file: FollowedFile, progress: Progress, run: RunState, re
   };
 }
 
-function locating(name: string, first: number | undefined, offsetAfter: (index: number) => number) {
+function locating(
+  name: string,
+  first: number | undefined,
+  offsetAfter: (index: number) => number,
+  numbers: DecodedBatch["numbers"],
+) {
   if (first === undefined) return (index: number) => `the record before byte ${offsetAfter(index)} of ${name}`;
-  return (index: number) => `record ${first + index + 1} of ${name}`;
+  return (index: number) => `record ${first + recordsBefore(numbers, index) + 1} of ${name}`;
 }
 
 /** Where offsets do not count the bytes of the file, the share of acknowledged records gives an estimate. */

@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { optionsOfFile, type RecordSettings, settingsOf } from "@mqb/dataset";
-import { type AtRestCipher, codecOfPath, formatExtension, openEncryption } from "@mqb/formats";
+import { type AtRestCipher, codecOfPath, formatExtension, isSingleByte, openEncryption } from "@mqb/formats";
 import type { OpenContext } from "@mqb/sdk";
 import type { FileConfig } from "../../config.ts";
 
@@ -41,9 +41,16 @@ export class FileFormats {
       // The compression of a Parquet file is that of its columns.
       const compression = own.format === "parquet" ? "none" : (codec ?? own.compression);
       const config = { ...own, compression };
-      format = { config, settings: settingsOf(config, this.cipher) };
+      format = { config, settings: withByteOffsets(settingsOf(config, this.cipher)) };
       this.byExtensions.set(key, format);
     }
     return format;
   }
+}
+
+/** Leaves a single-byte encoding to the `SingleByteDecoder`, so that offsets and checksums refer to the file's own bytes. */
+function withByteOffsets(settings: RecordSettings): RecordSettings {
+  const { encoding, ...packing } = settings.packing;
+  if (encoding === undefined || !isSingleByte(encoding)) return settings;
+  return { ...settings, packing, isPacked: (packing.compression ?? packing.cipher) !== undefined };
 }

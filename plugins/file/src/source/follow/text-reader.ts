@@ -1,9 +1,19 @@
-import { checkHead, checkHeader, decoderOptions, hasEnvelopes, openDecoder, settingsOf } from "@mqb/dataset";
 import {
+  checkHead,
+  decoderOptions,
+  type FileDecoderOptions,
+  hasEnvelopes,
+  openDecoder,
+  settingsOf,
+} from "@mqb/dataset";
+import {
+  type CsvLayout,
   type DecodedBatch,
+  type DecoderOptions,
   openUnpacker,
   type RecordDecoder,
-  readStreamHeader,
+  recordCount,
+  recordsBefore,
   SNIFF_BYTES,
   type Stamp,
 } from "@mqb/formats";
@@ -21,6 +31,7 @@ import type { FileFormat } from "./formats.ts";
 import { NOT_STARTED, type Progress } from "./position.ts";
 import { extended, HEAD_BYTES, type PrefixChecksum } from "./prefix-checksum.ts";
 import { readContents, readHead } from "./read-bytes.ts";
+import { SingleByteDecoder } from "./single-byte-decoder.ts";
 
 const SKIP_RECORDS = 4096;
 const CARRIAGE_RETURN = 13;
@@ -62,10 +73,9 @@ export class TextReader implements FileReader {
     if (isDocument && file.delivered.offset > 0) file.reset(NOT_STARTED);
     await repeatContinuedRecord(file, options.context);
 
+    if (config.format === "csv" && file.delivered.offset > 0) await findLayoutAgain(file, decoding);
     const { offset } = file.delivered;
-    if (config.format === "csv" && offset > 0) file.header ??= await readHeader(file);
-    const header = offset > 0 ? file.header : undefined;
-    const decoder = openDecoder({ ...decoding, offset, ...(header && { header }) });
+    const decoder = openFileDecoder(file, { ...decoding, offset, layout: offset > 0 ? file.layout : undefined });
 
     const unpacker = await openUnpacker(settings.packing, file.label);
     const stored = await file.input.readFrom(unpacker ? 0 : offset - file.shift, options.pool);
@@ -122,9 +132,9 @@ export class TextReader implements FileReader {
         continue;
       }
 
-      const count = decoded.oversize ? 1 : decoded.batch.length;
+      const count = recordCount(decoded);
       if (count > 0 && this.skip === 0) return this.toRecords(decoded, count);
-      this.skip -= count;
+      this.skip = Math.max(0, this.skip - count);
       if (count > 0 && !this.isDocument) this.passSkipped(decoded, count);
       decoded.release?.();
     }
@@ -152,10 +162,9 @@ export class TextReader implements FileReader {
 
   private toRecords(decoded: DecodedBatch, count: number): FileRecords {
     const { file, fedChecksum, isDocument } = this;
-    const { checksumLimit, context } = this.options;
+    const { checksumLimit } = this.options;
     const before = file.delivered;
-    if (!file.hasDelivered) checkHeader(file.label, this.decoder.header?.columns ?? [], context.log);
-    file.header = this.decoder.header;
+    file.layout = this.decoder.layout;
 
     const bytes = this.takeUndelivered(decoded.offset - before.offset);
     const progressAt = (offset: number, taken: number): Progress => {
@@ -167,9 +176,12 @@ export class TextReader implements FileReader {
     };
 
     let end = progressAt(decoded.offset, count);
+    const { length } = decoded.batch;
     if (!isDocument && this.chunks.endedWithinRecord && decoded.offset === this.fedOffset)
-      end = { ...end, lastRecordAt: count > 1 ? decoded.offsetAfter(count - 2) : before.offset };
-    return { ...decoded, end, progressAfter: (taken) => progressAt(decoded.offsetAfter(taken - 1), taken) };
+      end = { ...end, lastRecordAt: length > 1 ? decoded.offsetAfter(length - 2) : before.offset };
+    const progressAfter = (taken: number): Progress =>
+      progressAt(decoded.offsetAfter(taken - 1), recordsBefore(decoded.numbers, taken - 1) + 1);
+    return { ...decoded, end, progressAfter };
   }
 
   /** Moves the offset past records that a migrated position counts as delivered. */
@@ -197,7 +209,7 @@ async function inspectHead(file: FollowedFile): Promise<FileFormat> {
   if (settings.isPacked && !config.infer_format) return file.format;
 
   const head = await readHead(file.bytes, HEAD_BYTES);
-  if (!settings.isPacked) checkHead(head.subarray(0, SNIFF_BYTES), file.size, file.label);
+  if (!settings.isPacked) checkHead(head.subarray(0, SNIFF_BYTES), file.size, file.label, settings);
   if (!hasEnvelopes(config, file.name, head)) return file.format;
 
   const envelopes = { ...config, format: "normal" as const };
@@ -229,11 +241,47 @@ async function readContentsAt(file: FollowedFile, offset: number, length: number
   return Buffer.concat(parts);
 }
 
-/** Reads the header of a CSV file that is continued at a later offset. */
-async function readHeader(file: FollowedFile): Promise<NonNullable<FollowedFile["header"]>> {
-  const { csv, delimiter } = file.format.settings;
+function openFileDecoder({ format, label }: FollowedFile, options: FileDecoderOptions & DecoderOptions): RecordDecoder {
+  const { csv, packing } = format.settings;
+  const decoder = openDecoder(options);
+  return csv.encoding && !packing.encoding ? new SingleByteDecoder(decoder, csv.encoding, label) : decoder;
+}
+
+/** Prepares a CSV file to be continued at its offset. One that lies before the rows, in a title, returns to the start. */
+async function findLayoutAgain(file: FollowedFile, options: FileDecoderOptions): Promise<void> {
+  file.layout ??= await readLayout(file, options);
+  if (file.delivered.offset < file.layout.start.offset) file.reset(NOT_STARTED);
+}
+
+async function readLayout(file: FollowedFile, options: FileDecoderOptions): Promise<CsvLayout> {
+  const { format, delimiter, csv, source, maxMessageBytes, onOversize } = options;
+  // Without the listeners, because the run that read the start has logged it.
+  const decoder = openFileDecoder(file, {
+    format,
+    delimiter,
+    csv,
+    source,
+    maxMessageBytes,
+    onOversize,
+    unwrap: undefined,
+    offset: 0,
+  });
+  const inspect = (): CsvLayout | undefined => {
+    try {
+      decoder.take(1);
+    } catch (error) {
+      // An error in a row is reported if that row is still to be read.
+      if (!decoder.layout) throw error;
+    }
+    return decoder.layout;
+  };
+
   const head = await readHead(file.bytes, MAX_HEADER_BYTES);
-  const header = readStreamHeader(csv, delimiter, head, head.length < MAX_HEADER_BYTES);
-  if (header) return header;
+  decoder.feed(head);
+  // The last line may be unfinished, so it counts only if there is no other row.
+  decoder.flush?.();
+  if (!inspect()) decoder.end();
+  const layout = decoder.layout ?? inspect();
+  if (layout && layout.start.offset < MAX_HEADER_BYTES) return layout;
   throw fileErrors.NOT_READABLE({ path: file.label, reason: "its CSV header does not end within the first MiB" });
 }

@@ -1,0 +1,176 @@
+import { BufferPool, slabBatch } from "@mqb/core/unstable";
+import { type CsvSlab, CsvToJson } from "@mqb/kernel";
+import { kernelDialect } from "../csv-dialect.ts";
+import { formatErrors, toFormatError } from "../errors.ts";
+import { NullHints } from "./csv-null-hints.ts";
+import { type DecodedBatch, type DecoderOptions, type Stamp, skippedRecords } from "./decoder.ts";
+import type { CsvLayout } from "./layout/find-layout.ts";
+import { isTotalsRow } from "./layout/plausibility.ts";
+import { slabOf, stampFields } from "./lines.ts";
+
+/** Covers the batches in flight in a route with four workers, plus those being decoded. */
+const POOLED_SLABS = 6;
+
+/** Converts the rows of a CSV file whose layout is known. It follows the protocol of `RecordDecoder`. */
+export class CsvRows {
+  readonly columns: readonly string[];
+  private readonly layout: CsvLayout;
+  private readonly options: DecoderOptions;
+  private readonly pool = new BufferPool(POOLED_SLABS);
+  private readonly reader: CsvToJson;
+  private readonly nullHints: NullHints;
+  /** Skipped records that the next `take` returns. */
+  private skipped: DecodedBatch | undefined;
+  /** An error to throw after the preceding rows have been returned. */
+  private pendingError: unknown;
+  private isAtFirstRow: boolean;
+  private hasEnded = false;
+  private unreportedEmptyRows = 0;
+
+  /** @param skipped The number of records before `start` that the first batch reports. */
+  constructor(layout: CsvLayout, options: DecoderOptions, { offset, line }: CsvLayout["start"], skipped: number) {
+    const { csv, maxMessageBytes } = options;
+    const { separator, skipLeadingSpaces, trimTrailingSpaces, trailingFields } = layout;
+    this.columns =
+      (csv.header && csv.columns.length === 0 && options.renameColumns?.(layout.columns)) || layout.columns;
+    this.layout = layout;
+    this.options = options;
+    this.nullHints = new NullHints(options);
+    this.isAtFirstRow = offset === layout.start.offset;
+    if (skipped > 0) this.skipped = skippedRecords(skipped, offset);
+    this.reader = new CsvToJson({
+      ...kernelDialect(csv, layout.delimiter),
+      ...(csv.nullMarker === undefined ? {} : { nullMarker: csv.nullMarker, keepStrayQuotes: true }),
+      columns: this.columns,
+      separator,
+      skipLeadingSpaces,
+      trimTrailingSpaces,
+      trailingFields,
+      backslashNull: csv.backslashNull,
+      markEmptyRows: csv.skipsEmptyRows,
+      rejectBackslashQuotes: csv.escape === undefined,
+      listRagged: csv.onRagged === "fail",
+      maxFieldBytes: Math.min(csv.maxFieldBytes, maxMessageBytes),
+      maxRecordBytes: maxMessageBytes,
+      offset,
+      ...(line === undefined ? {} : { line }),
+      allocate: this.pool.take,
+    });
+  }
+
+  get offset(): number {
+    return this.reader.offset;
+  }
+
+  get pending(): number {
+    return this.reader.pending;
+  }
+
+  feed(chunk: Buffer): void {
+    this.nullHints.checkInput(chunk);
+    this.reader.feed(chunk);
+  }
+
+  end(): void {
+    this.hasEnded = true;
+    this.reader.end();
+  }
+
+  take(max: number, stamp: Stamp | undefined): DecodedBatch | undefined {
+    const { skipped } = this;
+    this.skipped = undefined;
+    if (skipped) return skipped;
+    if (this.pendingError) throw this.pendingError;
+
+    const slab = this.takeSlab(max);
+    if (!slab) return this.reportEmptyRows();
+
+    const fatal = this.firstRaggedRow(slab) ?? this.totalsRow(slab);
+    this.isAtFirstRow = false;
+    this.pendingError = fatal?.error;
+    if (fatal?.index === 0) throw fatal.error;
+
+    if (!fatal) this.reportOddRows(slab);
+    return this.batchOf(slab, fatal?.index ?? slab.count, stamp);
+  }
+
+  private takeSlab(max: number): CsvSlab | undefined {
+    try {
+      return this.reader.take(max);
+    } catch (error) {
+      throw toFormatError(error, this.options.source);
+    }
+  }
+
+  /** Returns the first `count` records of the slab. Empty rows at their end become the next batch. */
+  private batchOf(slab: CsvSlab, count: number, stamp: Stamp | undefined): DecodedBatch {
+    const { bytes, starts, ends } = slab;
+    const release = (): void => this.pool.release(bytes);
+    const batch = slabBatch(slabOf(slab), stampFields(slab, stamp));
+    let filled = 0;
+    for (let index = 0; index < count; index++) if (starts[index] !== ends[index]) filled++;
+    if (filled === slab.count)
+      return { batch, offset: slab.offset, offsetAfter: (index) => slab.offsetAfter(index), release };
+
+    this.unreportedEmptyRows += count - filled;
+    const kept = Uint32Array.from({ length: count }, (_, index) => index).filter((at) => starts[at] !== ends[at]);
+    const covered = (kept.at(-1) ?? -1) + 1;
+    const rest = covered < count ? skippedRecords(count - covered, slab.offsetAfter(count - 1)) : undefined;
+    if (filled === 0) return { ...rest!, release };
+
+    this.skipped = rest;
+    return {
+      batch: batch.select(kept),
+      offset: slab.offsetAfter(covered - 1),
+      offsetAfter: (index) => slab.offsetAfter(kept[index]!),
+      numbers: kept,
+      release,
+    };
+  }
+
+  private firstRaggedRow({ ragged: [ragged] }: CsvSlab): FatalRow | undefined {
+    if (!ragged) return undefined;
+    const { index, offset, line, fields, raw } = ragged;
+    const { source, csv } = this.options;
+    const mayBeEscaped = csv.escape === undefined && raw.includes('\\"');
+    const otherCause = this.isAtFirstRow && index === 0 ? "layout" : "row";
+    const cause = mayBeEscaped ? "escape" : otherCause;
+    const columns = this.columns.length;
+    return { index, error: formatErrors.RAGGED_ROW({ source, offset, line, fields, columns, cause }) };
+  }
+
+  /** Checks the last row of the input so far. */
+  private totalsRow({ bytes, starts, ends }: CsvSlab): FatalRow | undefined {
+    const { source, csv } = this.options;
+    if (csv.skip !== "auto" || this.reader.pending > 0) return undefined;
+
+    const index = starts.findLastIndex((start, at) => start !== ends[at]);
+    if (index < 0) return undefined;
+    const cells = JSON.parse(bytes.toString("utf8", starts[index], ends[index])) as Record<string, string | null>;
+    const row = this.columns.map((name) => cells[name]?.trim() ?? "");
+    if (!isTotalsRow(row, this.layout.sample)) return undefined;
+
+    const skip = this.layout.linesAbove;
+    return { index, error: formatErrors.NOT_A_RECORD({ source, where: "the last row", what: "totals", skip }) };
+  }
+
+  private reportOddRows(slab: CsvSlab): void {
+    for (const kind of ["short", "long"] as const) {
+      if (slab[kind] > 0)
+        this.options.onRagged?.({ kind, count: slab[kind], columns: this.columns.length, before: slab.offset });
+    }
+    this.nullHints.checkRows(slab.bytes.subarray(slab.starts[0], slab.ends[slab.count - 1]));
+  }
+
+  /** Reports once no more rows are in sight, which is usually at the end of the file. */
+  private reportEmptyRows(): undefined {
+    if (this.unreportedEmptyRows === 0 || (!this.hasEnded && this.pending > 0)) return;
+    this.options.onEmptyRows?.(this.unreportedEmptyRows);
+    this.unreportedEmptyRows = 0;
+  }
+}
+
+interface FatalRow {
+  readonly index: number;
+  readonly error: Error;
+}

@@ -1,0 +1,41 @@
+/** What a cell looks like. This only tells names from values; `@mqb/sdk/tables` reads the values. */
+import type { CsvRecord } from "@mqb/kernel";
+
+export type CellKind = "blank" | "text" | "number" | "date" | "identifier";
+
+/** The cells of a record, without outer spaces. */
+export type Row = readonly string[];
+
+const KINDS: readonly (readonly [CellKind, RegExp])[] = [
+  ["blank", /^(?:|null|\\N|#?n\/?a|nan|-)$/i],
+  ["number", /^[-+]?(?:\d+|\d{1,3}(?:[.,]\d{3})+)(?:[.,]\d+)?$/],
+  ["date", /^\d{1,4}[-./]\d\d?[-./]\d{1,4}(?:[T ]\d|$)/],
+  ["identifier", /^(?:[\w.+-]+@[\w-]+\.[\w.-]+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i],
+];
+const MAX_VALUE_LENGTH = 100;
+
+export function rowOf({ cells }: CsvRecord): Row {
+  return cells.map(({ value }) => value.trim());
+}
+
+export function kindOf(cell = ""): CellKind {
+  return (cell.length <= MAX_VALUE_LENGTH && KINDS.find(([, pattern]) => pattern.test(cell))?.[0]) || "text";
+}
+
+/** The kind that all filled cells of a column share: `blank` if there are none, and `text` if they differ. */
+export function kindOfColumn(rows: readonly Row[], column: number): CellKind {
+  const kinds = new Set(rows.map((row) => kindOf(row[column])));
+  kinds.delete("blank");
+  return kinds.size > 1 ? "text" : ([...kinds][0] ?? "blank");
+}
+
+/** Whether a kind is that of a value which is hardly a name. */
+export function isTyped(kind: CellKind): boolean {
+  return kind !== "blank" && kind !== "text";
+}
+
+/** Whether each cell is filled. `""` is a value, unless the program that saved the file quotes every cell. */
+export function filledCells({ cells }: CsvRecord): boolean[] {
+  const quotesAll = cells.every(({ value, written }) => value.trim() !== written.trim());
+  return cells.map(({ value, written }) => (quotesAll ? value : written).trim() !== "");
+}
