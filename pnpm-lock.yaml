@@ -144,6 +144,9 @@ catalogs:
     croner:
       specifier: 11.2.3
       version: 11.2.3
+    dotenv:
+      specifier: 18.0.10
+      version: 18.0.10
     es-module-lexer:
       specifier: 3.0.7
       version: 3.0.7
@@ -538,6 +541,9 @@ importers:
       '@mqb/schedule':
         specifier: workspace:*
         version: link:../../plugins/schedule
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
       '@mqb/standard':
         specifier: workspace:*
         version: link:../../plugins/standard
@@ -547,6 +553,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      dotenv:
+        specifier: 'catalog:'
+        version: 18.0.10
       fs-native-extensions:
         specifier: 'catalog:'
         version: 1.6.0
@@ -7185,6 +7194,11 @@ packages:
     resolution: {integrity: sha512-DPi0FmjiSU5EvQV0++GFDOJ9ASQUVFh5kD+OzOnYdi7n3Wpm9hWWGfB/O2blfHcMVTL5WkQXSnRiK9makhrcnw==}
     engines: {node: '>=0.3.1'}
 
+  dotenv@18.0.10:
+    resolution: {integrity: sha512-89FAA1xchzK2mxVWdr5F/0rldwiueXs6zJM86rO66EzekR1iBdiXRthyG+m5GvkJaFH3C2LESzamTkgndmLT2A==}
+    engines: {node: '>=12'}
+    hasBin: true
+
   dunder-proto@1.0.1:
     resolution: {integrity: sha512-KIN/nDJBQRcXw0MLVhZE9iQHmG68qAVIBg9CqmUYjmQIhgij9U5MFvrqkUL5FbtyyzZuOeOt0zdeRe4UY7ct+A==}
     engines: {node: '>= 0.4'}
@@ -13344,6 +13358,8 @@ snapshots:
       dequal: 2.0.3
 
   diff@8.0.4: {}
+
+  dotenv@18.0.10: {}
 
   dunder-proto@1.0.1:
     dependencies:

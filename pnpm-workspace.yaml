@@ -91,6 +91,7 @@ catalog:
   fzstd: 0.1.1
   commander: 15.1.0
   croner: 11.2.3
+  dotenv: 18.0.10
   es-module-lexer: 3.0.7
   esbuild: 0.28.2
   hono: 5.0.9

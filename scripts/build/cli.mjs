@@ -10,8 +10,8 @@ const FOLDER = "apps/cli";
 const BIN = `${FOLDER}/dist/mqb.cjs`;
 const BUNDLE = `${FOLDER}/dist/main.cjs`;
 
-/** Native codecs and jiti load files of their own; Parquet and the admin server would slow startup. */
-const EXTERNAL = ["@mqb/admin", "lz4-napi", "jiti", "fs-native-extensions", "proper-lockfile", "hyparquet*"];
+/** Native codecs and jiti load files of their own; Parquet, dotenv and the admin server would slow startup. */
+const EXTERNAL = ["@mqb/admin", "dotenv", "lz4-napi", "jiti", "fs-native-extensions", "proper-lockfile", "hyparquet*"];
 
 /** Matches `name = require(…)` of built-in modules that most commands never use. Loading them takes a few milliseconds each. */
 const DEFERRED_REQUIRE = /(?<==)require(?=\("node:(?:http|zlib|child_process|module|stream\/consumers)"\))/g;

@@ -11,6 +11,10 @@ export const cliErrors = defineErrors("MQB_CLI", {
     message: (p) => p.message,
     hint: "mqb copy SOURCE TARGET, or mqb copy --from SOURCE --to TARGET",
   }),
+  ENV_FILE: errorRow<{ path: string; reason: string }>({
+    kind: "config",
+    message: (p) => `cannot read ${p.path}: ${p.reason}`,
+  }),
   INIT_EXISTS: errorRow<{ path: string }>({
     kind: "config",
     message: (p) => `${p.path} already exists`,

@@ -1,7 +1,8 @@
-import { existsSync, writeSync } from "node:fs";
+import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { describeError } from "@mqb/core/plugin";
 import * as z from "zod";
+import { loadEnvFile } from "./env-file.ts";
 import { cliErrors } from "./errors.ts";
 import { EXIT } from "./exit.ts";
 import { printable } from "./format.ts";
@@ -17,7 +18,8 @@ export async function runProcess(argv: readonly string[]): Promise<never> {
   // Plugins that depend on this version use this copy instead of loading another; see scripts/build/zod.cjs.
   const { major, minor, patch } = z.core.version;
   Object.assign(globalThis, { [Symbol.for(`mqb.zod@${major}.${minor}.${patch}`)]: z });
-  if (existsSync(".env")) process.loadEnvFile(".env");
+  // Loaded before the output exists, because it can set NO_COLOR.
+  const envFileError = await loadEnvFile(".env", process.env).catch((error: unknown) => error);
 
   const current: Process = {
     argv,
@@ -41,6 +43,11 @@ export async function runProcess(argv: readonly string[]): Promise<never> {
   maskArguments(argv, output);
   process.on("unhandledRejection", (error) => crash(error, output));
   process.on("uncaughtException", (error) => crash(error, output));
+  if (envFileError !== undefined) {
+    output.error(envFileError);
+    await output.flush();
+    process.exit(EXIT.failed);
+  }
   process.exit(await main(current, output));
 }
 

@@ -147,6 +147,16 @@ describe("mqb copy", () => {
     expect(stderr).not.toMatch(/hunter/);
   });
 
+  it("stops at a .env that is not UTF-8", async () => {
+    writeFileSync(file(".env"), "OUT=live.txt\n", "utf16le");
+    writeFileSync(file("in.txt"), "a\n");
+    expect(await runCli(["copy", "in.txt", "${OUT:-test.txt}"], { cwd: scratch.path })).toMatchObject({
+      code: 1,
+      stderr: "error[MQB_CLI_ENV_FILE]: cannot read .env: it is not UTF-8 text; save it as UTF-8\n",
+    });
+    expect(existsSync(file("test.txt"))).toBe(false);
+  });
+
   it("reads variables from .env without overriding the environment", async () => {
     writeFileSync(file(".env"), "IN=in.txt\nOUT=wrong.txt\n");
     writeFileSync(file("in.txt"), "a\n");

@@ -3,6 +3,7 @@ import { serveStatic } from "@hono/node-server/serve-static";
 import { exactJson, withoutComments } from "@mqb/config";
 import { kindOf, type Logger } from "@mqb/core/plugin";
 import type { Host, Operation, OutputOf, operations } from "@mqb/host";
+import { decodeText } from "@mqb/sdk/unstable";
 import { type Context, Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { streamSSE } from "hono/streaming";
@@ -100,7 +101,7 @@ export function createApp(
     const replica = c.req.query("replica");
     if (replica === undefined) return await next();
     const body = await readBody(c.req.raw);
-    if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
+    if (typeof body !== "string") return invalid(c, body.status, body.message);
     return await replicas.forward(c, replica, body);
   });
   app.get(`${API}/replicas`, async (c) => c.json(await replicas.list()));
@@ -110,7 +111,7 @@ export function createApp(
     if (allowsGet(operation)) app.get(path, (c) => execute(c, operation, {}));
     app.post(path, async (c) => {
       const body = await readBody(c.req.raw);
-      if (body === undefined) return invalid(c, 413, "the request body exceeds 2 MiB");
+      if (typeof body !== "string") return invalid(c, body.status, body.message);
       if (body === "") return await execute(c, operation, {});
       if (!/^application\/json\b/i.test(c.req.header("content-type") ?? ""))
         return invalid(c, 415, "the content type must be application/json");
@@ -147,12 +148,20 @@ export function createApp(
   return app;
 }
 
+interface InvalidBody {
+  readonly status: 400 | 413;
+  readonly message: string;
+}
+
+const TOO_LARGE: InvalidBody = { status: 413, message: "the request body exceeds 2 MiB" };
+const NOT_TEXT: InvalidBody = { status: 400, message: "the request body is not UTF-8 text; send it as UTF-8" };
+
 /**
- * Returns `undefined` if the body is too large. Hono's `bodyLimit` fails on a body without a length unless the adapter
+ * Returns the text of the body, or why it is invalid. Hono's `bodyLimit` fails on a body without a length unless the adapter
  * replaces the global `Request`.
  */
-async function readBody({ headers, body }: Request): Promise<string | undefined> {
-  if (Number(headers.get("content-length")) > MAX_BODY_BYTES) return undefined;
+async function readBody({ headers, body }: Request): Promise<string | InvalidBody> {
+  if (Number(headers.get("content-length")) > MAX_BODY_BYTES) return TOO_LARGE;
   const chunks: Uint8Array[] = [];
   let size = 0;
   // The excess is discarded, because canceling the stream would close the connection before the response is sent.
@@ -160,7 +169,13 @@ async function readBody({ headers, body }: Request): Promise<string | undefined>
     size += chunk.length;
     if (size <= MAX_BODY_BYTES) chunks.push(chunk);
   }
-  return size > MAX_BODY_BYTES ? undefined : new TextDecoder().decode(Buffer.concat(chunks));
+  if (size > MAX_BODY_BYTES) return TOO_LARGE;
+
+  try {
+    return decodeText(Buffer.concat(chunks));
+  } catch {
+    return NOT_TEXT;
+  }
 }
 
 function parseInput(json: string): Record<string, unknown> | undefined {

@@ -12,7 +12,7 @@ import { SECRET, serve } from "./support.ts";
 /** Uses node:http, because fetch does not allow setting Host or sending a path with dot segments. */
 async function start(options: Partial<AdminOptions> = {}, sinkUrl = "http://127.0.0.1:9") {
   const served = await serve(sinkUrl, options);
-  const open = async (path: string, headers: Record<string, string> = {}, body?: string) => {
+  const open = async (path: string, headers: Record<string, string> = {}, body?: string | Buffer) => {
     const method = body === undefined ? "GET" : "POST";
     const [response] = await once(
       httpRequest(served.url, { path, method, headers, agent: false }).end(body),
@@ -58,6 +58,16 @@ describe("the API", () => {
     expect((await call("route_status", { name: "orders" }, chunked)).status).toBe(200);
     expect((await send("/api/v1/config_reload", chunked, "")).status).toBe(200);
     expect((await send("/api/v1/check", chunked, " ".repeat(2 * 1024 * 1024 + 1))).status).toBe(413);
+  });
+
+  it("accepts only a body in UTF-8, with or without a byte-order mark", async () => {
+    const { send } = await start();
+    const post = (body: Buffer) => send("/api/v1/route_status", { "content-type": "application/json" }, body);
+    expect((await post(Buffer.from('\uFEFF{"name":"orders"}'))).status).toBe(200);
+    expect(await post(Buffer.from('{"name":"café"}', "latin1"))).toMatchObject({
+      status: 400,
+      body: expect.stringContaining("the request body is not UTF-8"),
+    });
   });
 
   it("reports errors with a status, a code and a hint", async () => {

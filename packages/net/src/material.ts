@@ -138,7 +138,8 @@ function openKey(key: string, tls: TlsConfig, field: string): KeyObject {
 
 async function read(location: TlsLocation, field: keyof TlsConfig, file: string): Promise<string> {
   try {
-    return await readFile(resolve(location.baseDir, file), "latin1");
+    // OpenSSL skips a byte-order mark and the text around the PEM blocks, which need not be valid UTF-8.
+    return await readFile(resolve(location.baseDir, file), "utf8");
   } catch (cause) {
     const reason = (cause as Error).message.replace(/, \w+ '.*'$|, \w+$/, "");
     throw errors.FILE({ field: `${location.path}.${field}`, file, reason }, { cause });

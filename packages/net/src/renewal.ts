@@ -26,7 +26,7 @@ export function watchTls(
   const checks = checksOf(context);
   const mutex = new Mutex();
   const read = async (file: string | null | undefined): Promise<string> =>
-    file ? await readFile(resolve(location.baseDir, file), "latin1").catch(() => "") : "";
+    file ? await readFile(resolve(location.baseDir, file), "utf8").catch(() => "") : "";
   let seen = [initial.ca, initial.cert, initial.key].join();
   const check = (): Promise<void> =>
     mutex.run(async () => {

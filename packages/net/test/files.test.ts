@@ -23,6 +23,17 @@ describe("TLS files", () => {
     },
   );
 
+  it("may start with a byte-order mark, and have other text in any encoding", async () => {
+    const saved = (name: string, path: string) =>
+      folder.write(name, Buffer.concat([Buffer.from("\uFEFF"), readFileSync(path), Buffer.from("Zürich\n", "latin1")]));
+    const tls = {
+      ca_file: await saved("ca.pem", pem.ca),
+      cert_file: await saved("cert.pem", pem.client.cert),
+      key_file: await saved("key.pem", pem.client.key),
+    };
+    expect(await read(tls)).toMatchObject({ rejectUnauthorized: true });
+  });
+
   it.each<TlsConfig>([{}, { ca_file: "" }, { accept_invalid_certs: true }])("are absent in %j", async (tls) => {
     expect(await read(tls)).toBeUndefined();
   });

@@ -93,6 +93,9 @@ export type {
 export { expressionsOf } from "@mqb/core/unstable";
 export { lenientField } from "./options/expression-options.ts";
 
+// The text of a file that a user wrote.
+export { decodeText } from "./options/decode-text.ts";
+
 // A string in place of an object of options.
 export { withShorthand } from "./options/shorthand.ts";
 

@@ -9,6 +9,7 @@ import {
   type Target,
 } from "@mqb/net/http-client";
 import { Backoff, displayUrl, errors, MqbError, type OpenContext, sleep } from "@mqb/sdk";
+import { decodeText } from "@mqb/sdk/unstable";
 import type { DownloadConfig } from "./config.ts";
 import type { PageRequest } from "./page-request.ts";
 
@@ -43,9 +44,11 @@ export async function firstRequest(
   baseDir: string,
 ): Promise<PageRequest> {
   if (file == null) return { url, body: body ?? undefined };
-  const text = await readFile(resolve(baseDir, file), "utf8").catch((cause: unknown) => {
-    throw errors.INVALID_CONFIG({ target: "the download", reason: `cannot read the body from ${file}` }, { cause });
-  });
+  const text = await readFile(resolve(baseDir, file))
+    .then(decodeText)
+    .catch((cause: unknown) => {
+      throw errors.INVALID_CONFIG({ target: "the download", reason: `cannot read the body from ${file}` }, { cause });
+    });
   return { url, body: /\.g(?:raph)?ql$/i.test(file) ? JSON.stringify({ query: text }) : text };
 }
 

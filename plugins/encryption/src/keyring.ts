@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Diagnostic, Diagnostics } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
+import { decodeText } from "@mqb/sdk/unstable";
 import { aes256Gcm, type Cipher, xchacha } from "./cipher.ts";
 import { invalidConfig } from "./errors.ts";
 
@@ -115,7 +116,17 @@ function readKey(field: string, text: string, baseDir: string | undefined): Buff
       hint: "a relative path starts at the working directory",
     });
   }
-  return bytes.length === KEY_BYTES ? bytes : decodeKey(field, bytes.toString("latin1"));
+  if (bytes.length === KEY_BYTES) return bytes;
+
+  let base64: string;
+  try {
+    base64 = decodeText(bytes);
+  } catch {
+    throw invalidConfig(`${field} is read from the file ${name!}, which is neither 32 bytes nor UTF-8 text`, {
+      hint: "save the key as base64 in a UTF-8 file",
+    });
+  }
+  return decodeKey(field, base64);
 }
 
 function decodeKey(field: string, text: string): Buffer {

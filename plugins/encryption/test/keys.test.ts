@@ -94,7 +94,7 @@ describe("a key", () => {
     await using dir = await TempDir.create();
     const bytes = Buffer.from(OTHER_KEY, "base64");
     const sealed = sealer({ key: OTHER_KEY }).seal(listOf(["x"]));
-    for (const content of [`${OTHER_KEY}\n`, bytes]) {
+    for (const content of [`${OTHER_KEY}\n`, `\uFEFF${OTHER_KEY}\r\n`, bytes]) {
       await dir.write("key", content);
       const own = openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path).primary;
       const [nonce, none, tag] = [Buffer.alloc(12), Buffer.alloc(0), Buffer.alloc(16)];
@@ -102,6 +102,8 @@ describe("a key", () => {
       expect(aes256Gcm(bytes).open(nonce, none, tag, none)).toBe(true);
     }
     expect(payloads(sealed)).toHaveLength(1);
+    await dir.write("key", Buffer.from(OTHER_KEY, "utf16le"));
+    expect(() => openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path)).toThrow("nor UTF-8");
     await dir.write("key", "AAAA");
     expect(() => openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:key}" }, dir.path)).toThrow("3 bytes");
     expect(() => openKeyring({ cipher: "aes256gcm", key_id: "k", key: "${file:nokey}" }, dir.path)).toThrow(

@@ -13,6 +13,7 @@ import {
 } from "@mqb/protobuf";
 import { type ClientContext, describeError, errors } from "@mqb/sdk";
 import type { ProbeContext } from "@mqb/sdk/commands";
+import { decodeText } from "@mqb/sdk/unstable";
 import { Channel, callMetadata } from "./client.ts";
 import { type Config, hasLocalDescriptor, requestTimeoutMs } from "./config.ts";
 import { requestFiles } from "./reflection.ts";
@@ -90,8 +91,8 @@ async function readFiles(config: Config, baseDir: string): Promise<FileDescripto
     return decodeDescriptorSet(await readFile(resolve(baseDir, config.descriptor_set_path)));
   const main = resolve(baseDir, config.proto_path!);
   const directories = [...config.import_paths.map((path) => resolve(baseDir, path)), dirname(main)];
-  return loadFiles([parseProto(basename(main), await readFile(main, "utf8"))], async (name) => {
+  return loadFiles([parseProto(basename(main), decodeText(await readFile(main)))], async (name) => {
     const path = directories.map((directory) => resolve(directory, name)).find((one) => existsSync(one));
-    return path === undefined ? undefined : parseProto(name, await readFile(path, "utf8"));
+    return path === undefined ? undefined : parseProto(name, decodeText(await readFile(path), name));
   });
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { errors, type SchemeDefinition } from "@mqb/sdk";
+import { decodeText } from "@mqb/sdk/unstable";
 import { parseDocument } from "yaml";
 
 const TEXT_FIELDS = new Set(["url", "operation", "compression", "proxy"]);
@@ -24,7 +25,7 @@ export const scheme: SchemeDefinition = {
 
 function readConfig(file: string): string {
   try {
-    return readFileSync(file, "utf8");
+    return decodeText(readFileSync(file));
   } catch (cause) {
     throw errors.INVALID_CONFIG({ target: "http-bulk", reason: `cannot read ${file}` }, { cause });
   }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { type EndpointUri, errors, type SchemeDefinition } from "@mqb/sdk";
+import { decodeText } from "@mqb/sdk/unstable";
 
 /** `memory://topic?capacity=10&subscribe_mode=true` */
 export const memoryScheme: SchemeDefinition = {
@@ -38,7 +39,7 @@ export const staticScheme: SchemeDefinition = {
 
 function readBodyFile(uri: EndpointUri, file: string): string {
   try {
-    return readFileSync(file, "utf8");
+    return decodeText(readFileSync(file));
   } catch (error) {
     throw invalidUri(uri, `the body_file ${file} cannot be read`, error);
   }

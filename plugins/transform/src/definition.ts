@@ -16,7 +16,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { expressionsOf, FieldWatch } from "@mqb/sdk/unstable";
+import { decodeText, expressionsOf, FieldWatch } from "@mqb/sdk/unstable";
 import { ChangeTransform } from "./change-transform.ts";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
@@ -150,18 +150,19 @@ async function loadSchema(settings: TransformSettings, context: OpenContext): Pr
 async function readSchema(file: string, { baseDir, session }: OpenContext): Promise<JsonValue> {
   const cached = session.get(SCHEMA);
   if (cached !== undefined) return cached;
-  let bytes: Buffer;
+  let text: string;
   try {
-    bytes = await readFile(resolve(baseDir, file));
+    text = decodeText(await readFile(resolve(baseDir, file)));
   } catch (cause) {
+    const isMissing = (cause as NodeJS.ErrnoException).code === "ENOENT";
     throw invalidConfig("transform", `the schema file ${file} cannot be read`, {
       cause,
-      hint: "a relative path starts at the working directory",
+      ...(isMissing && { hint: "a relative path starts at the working directory" }),
     });
   }
   let schema: JsonValue;
   try {
-    schema = parseJson(bytes);
+    schema = parseJson(Buffer.from(text));
   } catch (cause) {
     throw invalidConfig("transform", `the schema file ${file} does not contain valid JSON`, { cause });
   }

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { operations, systemReason } from "@mqb/host";
+import { decodeText } from "@mqb/sdk/unstable";
 import { Argument } from "commander";
 import { CONFIG_OPTIONS, defineCommand, JSON_OPTION } from "../command.ts";
 import { cliErrors } from "../errors.ts";
@@ -21,9 +22,14 @@ export const test = defineCommand({
   async run({ args, host, output, runtime }) {
     const results = [];
     for (const file of args.length > 0 ? args : [DEFAULT_FILE]) {
-      const document = await readFile(resolve(runtime.cwd, file), "utf8").catch((error: unknown) => {
-        throw cliErrors.USAGE({ message: `cannot read ${file}: ${systemReason(error)}`, hint: "see mqb test --help" });
-      });
+      const document = await readFile(resolve(runtime.cwd, file))
+        .then(decodeText)
+        .catch((error: unknown) => {
+          throw cliErrors.USAGE({
+            message: `cannot read ${file}: ${systemReason(error)}`,
+            hint: "see mqb test --help",
+          });
+        });
       const ofFile = await host.execute(operations.routeTest, { document, source: file }, { signal: runtime.stop });
       results.push(...ofFile.map((result) => ({ file, ...result })));
     }

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { decodeText } from "@mqb/sdk/unstable";
 import { configErrors } from "../errors.ts";
 import { variableSecrets } from "../redact/variable-secrets.ts";
 import { readApp } from "./app.ts";
@@ -46,18 +47,16 @@ export interface Configuration {
 
 /**
  * Reads a configuration file: JSON if its name ends in `.json`, otherwise YAML.
- * @throws A `config` error if the file cannot be read.
+ * @throws A `config` error if the file cannot be read or is not UTF-8 text.
  */
 export async function readSource(path: string): Promise<SourceText> {
-  let bytes: Buffer;
+  let text: string;
   try {
-    bytes = await readFile(path);
+    text = decodeText(await readFile(path));
   } catch (error) {
     // No cause: the system error would only repeat the reason and path.
     throw configErrors.CANNOT_READ({ path, reason: reasonOf(error as NodeJS.ErrnoException) });
   }
-  if (bytes.includes(0)) throw configErrors.CANNOT_READ({ path, reason: "it is not UTF-8 text; save it as UTF-8" });
-  const text = bytes.toString("utf8").replace(/^\uFEFF/, "");
   return { name: path, text, format: /\.json$/i.test(path) ? "json" : "yaml" };
 }
 

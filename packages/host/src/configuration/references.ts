@@ -1,9 +1,9 @@
-import { isUtf8 } from "node:buffer";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Configuration, type Environment, interpolate, mapStrings, secretParts } from "@mqb/config";
 import { formatPath, isMap, type Path } from "@mqb/core";
 import { describeError, percentDecode } from "@mqb/core/plugin";
+import { decodeText } from "@mqb/sdk/unstable";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 
@@ -106,9 +106,7 @@ function readText(path: string): string {
   const stats = statSync(path);
   if (!stats.isFile()) throw new Error("it is not a regular file");
   if (stats.size > MAX_SECRET_FILE_BYTES) throw new Error(`it has more than ${MAX_SECRET_FILE_BYTES} bytes`);
-  const bytes = readFileSync(path);
-  if (!isUtf8(bytes)) throw new Error("it is not UTF-8 text");
-  const text = bytes.toString().replace(/\r?\n$/, "");
+  const text = decodeText(readFileSync(path)).replace(/\r?\n$/, "");
   if (text === "") throw new Error("it is empty");
   return text;
 }

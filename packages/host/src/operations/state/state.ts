@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { isMap, type Registry } from "@mqb/core";
+import { decodeText } from "@mqb/sdk/unstable";
 import { type KeyDirectories, locateStateFile, type StateReport } from "@mqb/state";
 import * as z from "zod";
 import { loadRunnable } from "../../configuration/load.ts";
@@ -110,7 +111,7 @@ function keyDirectories(registry: Registry): KeyDirectories {
 function isConfiguration(path: string): boolean {
   if (/\.ya?ml$/i.test(path)) return true;
   try {
-    const document: unknown = JSON.parse(readFileSync(path, "utf8"));
+    const document: unknown = JSON.parse(decodeText(readFileSync(path)));
     return isMap(document) && (isMap(document["routes"]) || isMap(document["input"]) || "from" in document);
   } catch {
     return false;
