@@ -46,6 +46,17 @@ describe("packed metadata", () => {
     expect(warnings).toEqual([expect.stringContaining("mqb.kafka.headers")]);
   });
 
+  it.each([
+    ["x-note", [expect.stringMatching(/"x-note" .* mqb\.packed_metadata/)]],
+    ["mqb.kafka.key", []],
+    ["amqp_type", []],
+  ])("reports once that %s is only packed, if other programs read it", (name, expected) => {
+    const { headers, warnings } = encode({ [name]: "first\nsecond" }, { fit: () => "invalid" });
+    expect(unpack(headers)).toEqual({ [name]: "first\nsecond" });
+    expect(warnings).toEqual(expected);
+    expect(warnings.join()).not.toContain("second");
+  });
+
   it("packs the headers beyond a count limit", () => {
     const metadata = { amqp_type: "t", a: "1", b: "2", c: "3" };
     const { headers } = encode(metadata, { maxCount: 2 });

@@ -129,7 +129,19 @@ describe("the headers of a request", () => {
       );
     }
     expect(log).not.toContain("omit");
+    expect(log.match(/"bad name" has a name or value that the target does not allow in a header/g)).toHaveLength(1);
     expect(status.details).toBeUndefined();
+  });
+
+  it.each([
+    ["x-api-key", "hunter2\n", "a credential is never packed"],
+    ["x-note", "hunter2\n".repeat(1000), "mqb.packed_metadata would exceed 8000 bytes"],
+  ])("reject the message if %s can be neither a header nor packed", async (name, value, reason) => {
+    const { requests, outcomes } = await sendBatch(batchOf([message({ [name]: value }), message({ [name]: "ok" })]));
+    expect(requests.map(({ headers }) => headers[name])).toEqual(["ok"]);
+    const text = expect.stringMatching(`the metadata "${name}" cannot be a header, .* ${reason}$`);
+    expect(outcomes).toMatchObject([{ error: { code: "MQB_REJECTED", message: text } }, { type: "replied" }]);
+    expect(outcomes[0]).toMatchObject({ error: { message: expect.not.stringContaining("hunter2") } });
   });
 
   it("prefer configured values", async () => {

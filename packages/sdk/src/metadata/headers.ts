@@ -67,7 +67,7 @@ export interface HeaderRules {
 
 /**
  * Converts metadata to headers from which `unpackMetadata` restores it exactly. Restoration metadata that exceeds a
- * limit is omitted, with one warning.
+ * limit is omitted, with one warning. Another warning reports other metadata that is only packed, which most receivers ignore.
  *
  * @example
  * const encoder = new HeaderEncoder(context);
@@ -78,6 +78,7 @@ export class HeaderEncoder {
   readonly omitted: OmittedMetadata;
   private readonly context: Context;
   private hasOverflowed = false;
+  private hasPacked = false;
 
   constructor(context: Context) {
     this.context = context;
@@ -110,12 +111,24 @@ export class HeaderEncoder {
       const received = ambiguous ? name.toLowerCase() : name;
       const isSent = fit !== "invalid" && received !== PACKED_METADATA;
       if (isSent) plain.push(entry);
+      else this.reportPacked(name);
       if (isSent && received !== name) packed.push([name]);
       if (!isSent || fit === "altered" || ambiguous?.has(received)) packed.push(entry);
     }
     if (plain.length + Math.min(packed.length, 1) > (rules.maxCount ?? Infinity))
       [plain, packed] = this.limitCount(plain, packed, rules.maxCount!);
     return packed.length === 0 ? plain : [...plain, [PACKED_METADATA, toAsciiJson(packed)]];
+  }
+
+  /** Keys that only mqb reads are not reported, because an mqb source unpacks them. */
+  private reportPacked(name: string): void {
+    if (this.hasPacked || name.startsWith("mqb.") || isRestorationKey(name)) return;
+    this.hasPacked = true;
+    const { log } = this.context;
+    const example = JSON.stringify(name.slice(0, 100));
+    log.warn(
+      `metadata such as ${example} has a name or value that the target does not allow in a header; it is sent in ${PACKED_METADATA}, which only mqb unpacks`,
+    );
   }
 
   /** Other applications read the ordinary headers, so those are packed last, and never for restoration metadata. */

@@ -38,6 +38,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   const policy = new HeaderPolicy(config, hasCredentials(config, target, context), dropped, context);
   const headers = new RequestHeaders(
     {
+      target: target.display,
       fixed: fixedHeaders(config, target, bodies?.contentType),
       idempotencyHeader: config.idempotency_key_header?.toLowerCase(),
       hasToken: config.oauth2 != null,

@@ -1,10 +1,13 @@
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { encodeValue, FRAMING, isHeaderName } from "@mqb/net/http-client";
 import {
+  errors,
   type HeaderEncoder,
   type HeaderRules,
+  isRestorationKey,
   type MessageBatch,
   type Metadata,
+  type MqbError,
   PACKED_METADATA,
   SOURCE_PREFIX,
 } from "@mqb/sdk";
@@ -30,6 +33,8 @@ const RULES: HeaderRules = {
 };
 
 export interface HeaderSettings {
+  /** Names the server in errors. */
+  readonly target: string;
   /** Sent with every request, overriding metadata. Names are in lower case. */
   readonly fixed: readonly (readonly [string, string])[];
   readonly idempotencyHeader: string | undefined;
@@ -40,6 +45,7 @@ export interface HeaderSettings {
 
 /** Builds request headers as a flat list of names and values. */
 export class RequestHeaders {
+  private readonly target: string;
   private readonly fixed: readonly string[];
   private readonly names: ReadonlySet<string>;
   private readonly idempotencyHeader: string | undefined;
@@ -51,6 +57,7 @@ export class RequestHeaders {
 
   constructor(settings: HeaderSettings, dropped: DroppedHeaders, encoder: HeaderEncoder) {
     const { fixed, idempotencyHeader, hasToken, policy } = settings;
+    this.target = settings.target;
     this.policy = policy;
     // Only another mqb process restores the case of a name, so other servers get no extra header for it.
     this.rules = { ...RULES, lowercases: policy.forwards(PACKED_METADATA) };
@@ -61,6 +68,7 @@ export class RequestHeaders {
     this.encoder = encoder;
   }
 
+  /** @throws `REJECTED` if metadata can be sent neither as a header nor packed. */
   of(batch: MessageBatch, index: number, metadata: Metadata, extra: readonly (readonly [string, string])[]): string[] {
     const { idempotencyHeader } = this;
     const headers = this.fixed.slice();
@@ -88,8 +96,8 @@ export class RequestHeaders {
   /** A credential is never packed: a server that logs headers would not recognize it. */
   private addCredential(headers: string[], key: string, text: string): void {
     const value = encodeValue(text);
-    if (value === undefined || !isHeaderName(key)) this.dropped.add(key);
-    else headers.push(key.toLowerCase(), value);
+    if (value === undefined || !isHeaderName(key)) throw this.rejection(key, "a credential is never packed");
+    headers.push(key.toLowerCase(), value);
   }
 
   private addMetadata(headers: string[], metadata: Metadata, extra: readonly (readonly [string, string])[]): void {
@@ -105,9 +113,24 @@ export class RequestHeaders {
       else entries.push([key, text]);
     }
     for (const [key, text] of this.encoder.encode(entries, this.rules)) {
-      if (key === PACKED_METADATA && text.length > MAX_HEADER_BYTES) this.dropped.add(key);
+      if (key === PACKED_METADATA && text.length > MAX_HEADER_BYTES) this.omitPacked(entries);
       else headers.push(key.toLowerCase(), encodeValue(text)!);
     }
+  }
+
+  /** Omits a packed header that is too large, unless the server would then miss metadata that is meant for it. */
+  private omitPacked(entries: readonly (readonly [string, string])[]): void {
+    const lost = entries.find(
+      ([key, text]) => !key.startsWith("mqb.") && !isRestorationKey(key) && RULES.fit(key, text) === "invalid",
+    );
+    if (lost) throw this.rejection(lost[0], `${PACKED_METADATA} would exceed ${MAX_HEADER_BYTES} bytes`);
+    this.dropped.add(PACKED_METADATA);
+  }
+
+  private rejection(key: string, whyNotPacked: string): MqbError {
+    const name = JSON.stringify(key.slice(0, 60));
+    const reason = `the metadata ${name} cannot be a header, because its name is not allowed or its value has a line break or control character, and ${whyNotPacked}`;
+    return errors.REJECTED({ target: this.target, reason }, { hint: "change or remove that metadata in an edit step" });
   }
 }
 
