@@ -1,13 +1,23 @@
 /** Keeps a spreadsheet from evaluating cells. The patterns match UTF-8 bytes that were decoded as Latin-1. */
 
-/**
- * `=`, `+`, `-`, `@`, their full-width forms, and control characters that a spreadsheet may skip. A spreadsheet also removes a
- * leading `"` that is content in another dialect.
- */
-const TRIGGER = String.raw`"?(?:[=+\-@\0\t\r\n]|\xef\xbc[\x9d\x8b\x8d\xa0])`;
+import type { CsvSettings } from "../csv-dialect.ts";
+
+/** `=`, `+`, `-`, `@` and their full-width forms. */
+const SIGN = String.raw`(?:[=+\-@]|\xef\xbc[\x9d\x8b\x8d\xa0])`;
+/** A sign, or a control character that a spreadsheet may skip. It also removes a leading `"` that is content in another dialect. */
+const TRIGGER = String.raw`"?(?:${SIGN}|[\0\t\r\n])`;
 const FORMULA = new RegExp(`^${TRIGGER}`);
 /** A name that looks escaped is escaped again, so that a header can be read back. */
 const FORMULA_NAME = new RegExp(`^'*${TRIGGER}`);
+/**
+ * A semicolon or line break before a formula. In many locales Excel splits at semicolons, whatever the file's separator is. It
+ * then ignores quotes that do not follow a semicolon, so both start a cell. Numbers count too, because that cell runs on into
+ * the next column.
+ */
+const INNER_FORMULA = new RegExp(String.raw`[;\r\n](?=["\0\t]*${SIGN})`, "g");
+const INNER_FORMULA_NAME = new RegExp(String.raw`[;\r\n](?='*["\0\t]*${SIGN})`, "g");
+const ESCAPED_INNER_NAME = new RegExp(String.raw`([;\r\n])'(?='*["\0\t]*${SIGN})`, "g");
+const SEMICOLON = 0x3b;
 /** A signed number in any locale. A plus with seven or more digits is a phone number, which would lose its plus. */
 const NUMBER = /^(?!\+\d{7,}$)[+-](?:\d+(?:[.,]\d+)?|[.,]\d+|\d{1,3}(?:[.,]\d{3}){1,12}(?:[.,]\d+)?)(?:e[+-]?\d+|%)?$/i;
 
@@ -18,11 +28,16 @@ interface Dialect {
   readonly nullMarker?: string;
 }
 
-/** Returns encoded rows with `'` before each cell that starts like a formula and is neither a number nor null. */
+/**
+ * Returns encoded rows with `'` before each cell that starts like a formula and is neither a number nor null. Unless
+ * the separator is a semicolon, a formula after a semicolon or line break within a cell gets one too.
+ */
 export function escapeFormulas(rows: Buffer, { separator, quote, delimiter, nullMarker = "" }: Dialect): Buffer {
   const mark = quote === null ? "" : String.fromCharCode(quote);
   const ends = new RegExp(`${patternOf([separator])}|${patternOf(delimiter)}|$`, "g");
   const nullCell = latin1(nullMarker);
+  // If the apostrophe is the dialect's quote, it must be doubled in a quoted cell.
+  const apostrophe = mark === "'" ? "''" : "'";
 
   const text = rows.toString("latin1");
   let [result, copied] = ["", 0];
@@ -31,11 +46,14 @@ export function escapeFormulas(rows: Buffer, { separator, quote, delimiter, null
     ends.lastIndex = isQuoted ? afterQuoted(text, start, mark) : start;
     const end = ends.exec(text)!.index;
     const content = isQuoted ? text.slice(start + 1, end - 1) : text.slice(start, end);
-    if (!FORMULA.test(content) || NUMBER.test(content) || (!isQuoted && content === nullCell)) continue;
+    if (!isQuoted && content === nullCell) continue;
 
-    // If the apostrophe is the dialect's quote, it must be doubled in a quoted cell.
-    const [around, prefix] = mark === "'" ? [mark, "''"] : [isQuoted ? mark : "", "'"];
-    result += text.slice(copied, start) + around + prefix + content + around;
+    let escaped = separator === SEMICOLON ? content : content.replace(INNER_FORMULA, `$&${apostrophe}`);
+    if (FORMULA.test(content) && !NUMBER.test(content)) escaped = apostrophe + escaped;
+    if (escaped.length === content.length) continue;
+
+    const around = isQuoted || mark === "'" ? mark : "";
+    result += text.slice(copied, start) + around + escaped + around;
     copied = end;
   }
   return result === "" ? rows : Buffer.from(result + text.slice(copied), "latin1");
@@ -49,13 +67,23 @@ function afterQuoted(text: string, start: number, mark: string): number {
 }
 
 /** Returns the header cell of a column. */
-export function escapeName(name: string): string {
-  return FORMULA_NAME.test(latin1(name)) && !NUMBER.test(name) ? `'${name}` : name;
+export function escapeName(name: string, separator: CsvSettings["separator"]): string {
+  const escaped = separator === SEMICOLON ? name : replaceBytes(name, INNER_FORMULA_NAME, "$&'");
+  return startsLikeFormula(name) ? `'${escaped}` : escaped;
 }
 
 /** Returns the column of a header cell. It reverses `escapeName`. */
-export function unescapeName(cell: string): string {
-  return escapeName(cell.slice(1)) === cell ? cell.slice(1) : cell;
+export function unescapeName(cell: string, separator: CsvSettings["separator"]): string {
+  const name = cell.startsWith("'") && startsLikeFormula(cell.slice(1)) ? cell.slice(1) : cell;
+  return separator === SEMICOLON ? name : replaceBytes(name, ESCAPED_INNER_NAME, "$1");
+}
+
+function startsLikeFormula(name: string): boolean {
+  return FORMULA_NAME.test(latin1(name)) && !NUMBER.test(name);
+}
+
+function replaceBytes(text: string, pattern: RegExp, replacement: string): string {
+  return Buffer.from(latin1(text).replace(pattern, replacement), "latin1").toString();
 }
 
 function latin1(text: string): string {

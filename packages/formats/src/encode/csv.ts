@@ -125,8 +125,9 @@ export class CsvEncoder {
 
   /** Returns `undefined` if a name needs quotes and the dialect has none. */
   private headerOf(columns: readonly string[]): Buffer | undefined {
+    const { escapesFormulas, separator } = this.csv;
     try {
-      return csvHeaderRow(this.csv.escapesFormulas ? columns.map(escapeName) : columns, this.dialect);
+      return csvHeaderRow(escapesFormulas ? columns.map((name) => escapeName(name, separator)) : columns, this.dialect);
     } catch {
       return undefined;
     }

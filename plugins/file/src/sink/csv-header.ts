@@ -19,7 +19,7 @@ export async function readHeader(path: string, settings: RecordSettings): Promis
   if (cells === undefined) {
     throw formatErrors.HEADER_UNREADABLE({ source: path, reason: "no header row within its first MiB" });
   }
-  const columns = csv.escapesFormulas ? cells.map(unescapeName) : cells;
+  const columns = csv.escapesFormulas ? cells.map((cell) => unescapeName(cell, csv.separator)) : cells;
   if (csv.columns.length === 0 || sameNames(csv.columns, columns)) return columns;
   throw formatErrors.HEADER_DIFFERS({ source: path, found: columns, wanted: csv.columns });
 }
