@@ -9,7 +9,10 @@ const read = (name: string) => readFileSync(join(folder.path, name), "utf8");
 it("splits, edits, calls a TypeScript handler and writes one file per value", async () => {
   const order = (region: string, items: string) =>
     `{"id":12345678901234567891,"region":"${region}","card":"4111","items":${items}}\n`;
-  folder.write("in.jsonl", order("eu", "[1,2]") + order("us", "[3]") + order("../x", "[4]"));
+  folder.write(
+    "in.jsonl",
+    order("eu", "[1,2]") + order("us", "[3]") + order("../x", "[4]") + order("x".repeat(300), "[5]"),
+  );
   folder.write("factor.ts", "export enum Factor { Double = 2 }");
   folder.write(
     "double.ts",
@@ -39,9 +42,9 @@ it("splits, edits, calls a TypeScript handler and writes one file per value", as
   const { code, stderr } = await folder.mqb(["run", "--no-metrics"]);
   expect(code, stderr).toBe(0);
   const csv = (...items: number[]) => `id,card,items\n${items.map((n) => `12345678901234567891,***1,${n}\n`).join("")}`;
-  expect(readdirSync(join(folder.path, "out")).sort()).toEqual(["eu.csv", "us.csv"]);
-  expect([read("out/eu.csv"), read("out/us.csv")]).toEqual([csv(2, 4), csv(6)]);
-  expect(read("dead.jsonl")).toBe('{"id":12345678901234567891,"card":"***1","items":8}\n');
+  expect(readdirSync(join(folder.path, "out")).sort()).toEqual(["%2E.%2Fx.csv", "eu.csv", "us.csv"]);
+  expect([read("out/eu.csv"), read("out/us.csv"), read("out/%2E.%2Fx.csv")]).toEqual([csv(2, 4), csv(6), csv(8)]);
+  expect(read("dead.jsonl")).toBe('{"id":12345678901234567891,"card":"***1","items":10}\n');
 });
 
 it("copies through a handler, between --filter and --fields", async () => {

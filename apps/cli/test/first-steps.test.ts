@@ -39,7 +39,7 @@ describe("common first steps", () => {
   });
 
   it("copy names the file and record of a rejected row, also after a filter and an edit", async () => {
-    folder.write("in.csv", "n,k\n1,a\n2,a\n3,a\n4,\n");
+    folder.write("in.csv", `n,k\n1,a\n2,a\n3,a\n4,${"x".repeat(300)}\n`);
     const target = "out/${payload:k}.jsonl";
     const { stderr } = await folder.mqb([
       "copy",

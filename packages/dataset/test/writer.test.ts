@@ -223,7 +223,7 @@ describe("folders", () => {
       { prefix: "lake/r=${payload:r}", partition_by: "city=a.b, r2=${payload:r}", partition_time: "t" },
       "r=_x/city=c/r2=_x/dt=2026-01-02",
     ],
-    [{ prefix: "lake/${payload:r}" }, "failed"],
+    [{ prefix: "lake/${payload:r}" }, "%5Fx"],
   ] as const)("%j gives %s", async (options, expected) => {
     expect(await folderOf(options, { t: "2026-01-02", r: "_x", a: { b: "c" } })).toBe(expected);
   });

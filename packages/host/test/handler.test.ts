@@ -206,7 +206,7 @@ describe("a replay", () => {
     const { n } = message.json();
     fs.appendFileSync(path("calls"), String(n));
     if (n === 2 && !fs.existsSync(path("fixed"))) throw Object.assign(new Error("no price"), { retryable: false });
-    return { n: n * 10, name: n === 3 ? "../escapes" : "out" };
+    return { n: n * 10, name: n === 3 ? "long".repeat(100) : "out" };
   };`;
   const route = { from: "in.jsonl", handler: "h.mjs", to: "${payload:name}.jsonl", dead_letter: "dead.jsonl" };
 

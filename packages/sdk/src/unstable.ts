@@ -76,6 +76,8 @@ export { addReceivedHeader, WITHHELD_PREFIX } from "./metadata/trust.ts";
 
 // Templates, and names of destinations that contain one.
 export { literalsOf, pathProblem } from "./template/names.ts";
+export { PathDestination } from "./template/path-destination.ts";
+export { encodePathValue, NULL_PATH_VALUE } from "./template/path-values.ts";
 export { payloadPart, tokenPart } from "./template/parts.ts";
 export { mapTokens, parseTemplate, type Segment, type Token, type TokenSource } from "./template/token.ts";
 

@@ -1,6 +1,6 @@
 import { fakeContext } from "@mqb/testkit";
 import { expect, it, vi } from "vitest";
-import { batchOf, errors, Message } from "../src/index.ts";
+import { batchOf, Destination, errors, Message } from "../src/index.ts";
 import { pathProblem, TemplatedPublisher } from "../src/unstable.ts";
 import { never } from "./support.ts";
 
@@ -12,9 +12,10 @@ function setUp() {
   const state = { open: 0, peak: 0 };
   const publisher = new TemplatedPublisher(
     {
-      template: "${payload:to}",
+      destination: new Destination("${payload:to}", { ...fakeContext(), target: "fake" }, (name) =>
+        name === "bad" ? "it is bad" : undefined,
+      ),
       target: "fake",
-      validate: (name) => (name === "bad" ? "it is bad" : undefined),
       async open(name) {
         await Promise.resolve();
         if (name === "missing") throw errors.INVALID_CONFIG({ target: name });

@@ -211,10 +211,12 @@ it("a templated prefix groups messages and cannot leave its path segment", async
   const { dir, write } = await setUp();
   const lines = ["eu", "us", "..", "a/b", "eu"].map((region) => `{"r":"${region}"}`);
   const config = { ...RAW, url: "store/${payload:r}", extension: "ndjson" };
-  expect((await write(lines, config)).accounting).toMatchObject({ delivered: 3, deadLettered: 2 });
+  expect((await write(lines, config)).accounting).toMatchObject({ delivered: 5, deadLettered: 0 });
   await write(lines, config, { batch_size: 1 });
   expect([...objects(dir).keys()]).toEqual(
-    [`eu/${part(0, 0)}`, `eu/${part(4, 4)}`, `us/${part(1, 1)}`].map((one) => `${one}.ndjson`),
+    [`%2E%2E/${part(2, 2)}`, `a%2Fb/${part(3, 3)}`, `eu/${part(0, 0)}`, `eu/${part(4, 4)}`, `us/${part(1, 1)}`].map(
+      (one) => `${one}.ndjson`,
+    ),
   );
 });
 

@@ -1,12 +1,12 @@
-import { Destination, describeError, errors, type MessageBatch, type OpenContext, Template } from "@mqb/sdk";
-import { literalsOf } from "@mqb/sdk/unstable";
+import { describeError, errors, type MessageBatch, type OpenContext, Template } from "@mqb/sdk";
+import { PathDestination } from "@mqb/sdk/unstable";
 import { compileLevels, type Level, type PartitionOptions } from "./partition-levels.ts";
 
 /** Leaves room for the name within the 1,024 bytes of a key. */
 const MAX_FOLDER_BYTES = 640;
 const MAX_SEGMENT_BYTES = 255;
 
-type FolderContext = Pick<OpenContext, "clock" | "log" | "assertWritable"> & { readonly target: string };
+type FolderContext = Pick<OpenContext, "clock" | "log" | "session" | "assertWritable"> & { readonly target: string };
 
 /** Chooses the folder of each message: the output's prefix, which may be a template, and the partitions below it. */
 export class Folders {
@@ -14,7 +14,7 @@ export class Folders {
   readonly root: string;
   /** The top-level fields whose values are in the names of the folders. */
   readonly fields: readonly string[];
-  private readonly destination: Destination;
+  private readonly destination: PathDestination;
   private readonly levels: readonly Level[];
   private readonly context: FolderContext;
   /** By the name of a partition, the payload field of that name. `undefined` once a difference was reported. */
@@ -26,8 +26,7 @@ export class Folders {
    * @param context Has `assertWritable` only if the keys are local paths.
    */
   constructor(prefix: string, options: PartitionOptions, hasDates: boolean, context: FolderContext) {
-    const literals = literalsOf(prefix).join("\0").split("/");
-    this.destination = new Destination(prefix, context, (name) => prefixProblem(name, literals));
+    this.destination = new PathDestination(prefix, "prefix", context, prefixProblem);
     this.levels = compileLevels(options, hasDates, context);
     this.fields = this.levels.flatMap(({ field }) => field ?? []);
     this.context = context;
@@ -84,17 +83,11 @@ export class Folders {
   }
 }
 
-/**
- * A value from a message must stay within its path segment, and must not hide it from readers.
- * @param literals The segments of the template, with a NUL for each token.
- */
-function prefixProblem(prefix: string, literals: readonly string[]): string | undefined {
-  if (!literals.some(Boolean)) return undefined;
+/** Returns why a prefix cannot be the start of a key. */
+function prefixProblem(prefix: string): string | undefined {
+  if (prefix === "") return undefined;
   const segments = prefix.split("/");
-  if (segments.length !== literals.length) return "a value contains a slash";
   if (segments.some((segment) => /^\.{0,2}$/.test(segment))) return 'a path segment is empty, "." or ".."';
-  if (segments.some((segment, index) => literals[index]!.startsWith("\0") && /^[._]/.test(segment)))
-    return "readers would skip a folder that starts with a dot or an underscore; use partition_by, which escapes values";
   if (/[\\\p{Cc}]/u.test(prefix)) return "it contains a backslash or a control character";
   const isTooLong =
     Buffer.byteLength(prefix) > MAX_FOLDER_BYTES || segments.some((one) => Buffer.byteLength(one) > MAX_SEGMENT_BYTES);

@@ -1,5 +1,6 @@
 import { type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
 import { type DateTime, readAnyTime } from "@mqb/sdk/tables";
+import { encodePathValue, NULL_PATH_VALUE } from "@mqb/sdk/unstable";
 
 export interface PartitionOptions {
   readonly partition_by?: string | readonly string[] | null | undefined;
@@ -25,7 +26,6 @@ interface LevelContext {
   readonly target: string;
 }
 
-const NULL_FOLDER = "__HIVE_DEFAULT_PARTITION__";
 const MAX_NAME_BYTES = 255;
 const HOUR_MS = 3_600_000;
 /** The years 1 to 9999. */
@@ -83,13 +83,12 @@ function compileSource(source: string, { clock }: LevelContext): Template {
 function fieldLevel(name: string, source: string, context: LevelContext): Level {
   const template = compileSource(source, context);
   const folderOf = (value: string | undefined): string => {
-    if (value === undefined) return `${name}=${NULL_FOLDER}/`;
+    if (value === undefined) return `${name}=${NULL_PATH_VALUE}/`;
     const reject = (problem: string) =>
       errors.REJECTED({ target: context.target, reason: `the partition field ${source} ${problem}` });
-    if (value === NULL_FOLDER) throw reject(`is ${NULL_FOLDER}, which readers take for null`);
-    if (/\p{Surrogate}/u.test(value)) throw reject("is not valid Unicode");
-    // DuckDB takes the folder value NULL for null, and expands an asterisk in a path.
-    const escaped = encodeURIComponent(value).replace(/^n(?=ull$)|[!'()*]|\.$/gi, escapeCharacter);
+    if (value === NULL_PATH_VALUE) throw reject(`is ${NULL_PATH_VALUE}, which readers take for null`);
+    const escaped = encodePathValue(value);
+    if (escaped === undefined) throw reject("is not valid Unicode");
     const folder = `${name}=${escaped}`;
     if (Buffer.byteLength(folder) > MAX_NAME_BYTES) throw reject(`needs a folder name of over ${MAX_NAME_BYTES} bytes`);
     return `${folder}/`;
@@ -108,10 +107,6 @@ function fieldLevel(name: string, source: string, context: LevelContext): Level 
   };
 }
 
-function escapeCharacter(character: string): string {
-  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
-}
-
 /** The text before the value of each folder: of the date or of the year, month and day, and then of the hour. */
 function timeLayout(options: PartitionOptions): readonly string[] {
   const isHourly = options.partition_granularity === "hour";
@@ -125,7 +120,7 @@ function timeLevel(source: string | undefined, layout: readonly string[], contex
     const [date, hour] = ms === undefined ? [] : new Date(ms).toISOString().slice(0, 13).split("T");
     const values = date === undefined ? [] : [...(layout.length > 2 ? date.split("-") : [date]), hour];
     // A plain folder must not start with an underscore.
-    return layout.map((start, i) => `${start}${values[i] ?? (start ? NULL_FOLDER : "unknown")}/`).join("");
+    return layout.map((start, i) => `${start}${values[i] ?? (start ? NULL_PATH_VALUE : "unknown")}/`).join("");
   };
   if (source === undefined)
     return {

@@ -69,8 +69,8 @@ export async function openWriter(setup: WriterSetup, context: OpenContext): Prom
   // Parquet compresses its own columns, and would otherwise load the codec only with the first message.
   if (options.format === "parquet") await requireCodec(options.compression);
 
-  const { clock, log } = context;
-  const folderContext = { clock, log, target, assertWritable: isLocal ? context.assertWritable : undefined };
+  const { clock, log, session } = context;
+  const folderContext = { clock, log, session, target, assertWritable: isLocal ? context.assertWritable : undefined };
   const partitioning = mode === "source_position" || mode === "single" ? { date_partition: false } : options;
   const folders = new Folders(
     mode === "single" ? prefix.slice(0, Math.max(0, prefix.lastIndexOf("/"))) : prefix,

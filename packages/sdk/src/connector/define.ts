@@ -15,6 +15,7 @@ import type { Checkpoint, CheckpointContext } from "../state/checkpoint-types.ts
 import { once } from "../async.ts";
 import { classifyError, errors } from "../errors.ts";
 import { checkDestination, TemplatedPublisher } from "./templated-publisher.ts";
+import { Destination } from "../template/destination.ts";
 import { isTemplate } from "../template/names.ts";
 import { acquireClient, type ClientDefinition, connectClient } from "./connection.ts";
 import type { ClientContext, Role, Sink, Source } from "./types.ts";
@@ -141,10 +142,10 @@ function withTemplate<Config>(
         if (!isTemplate(template)) return output.open(config, context);
         const open = (value: string, own: OpenContext) => output.open({ ...config, [option]: value }, own);
         const target = `${name} ${template}`;
-        return new TemplatedPublisher(
-          { template, target, validate: (value) => validate(value, template), open },
-          context,
+        const destination = new Destination(template, { clock: context.clock, target }, (value) =>
+          validate(value, template),
         );
+        return new TemplatedPublisher({ destination, target, open }, context);
       },
     },
   };

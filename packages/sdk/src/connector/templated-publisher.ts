@@ -13,7 +13,7 @@ import {
 } from "@mqb/core/plugin";
 import { once } from "../async.ts";
 import { errors } from "../errors.ts";
-import { Destination, type NameValidator } from "../template/destination.ts";
+import type { Destination } from "../template/destination.ts";
 import { templateErrors } from "../template/errors.ts";
 import { isTemplate } from "../template/names.ts";
 import { parseTemplate } from "../template/token.ts";
@@ -36,10 +36,10 @@ export function checkDestination(text: string, field: string, side: Side): Diagn
 }
 
 export interface TemplatedPublisherOptions {
-  readonly template: string;
+  /** Chooses the name for each message. */
+  readonly destination: Pick<Destination, "resolve">;
   /** Names the sink in errors and in its status. */
   readonly target: string;
-  readonly validate: NameValidator;
   /** Opens the sink for one name. It gets a session of its own. */
   open(name: string, context: OpenContext): Promise<Publisher> | Publisher;
 }
@@ -57,7 +57,6 @@ interface Entry {
 export class TemplatedPublisher implements Publisher {
   private readonly options: TemplatedPublisherOptions;
   private readonly context: OpenContext;
-  private readonly destination: Destination;
   /** In order of last use. */
   private readonly entries = new Map<string, Entry>();
   /** Starts the sends of one batch after those of the previous batch. Never rejects. */
@@ -67,8 +66,6 @@ export class TemplatedPublisher implements Publisher {
   constructor(options: TemplatedPublisherOptions, context: OpenContext) {
     this.options = options;
     this.context = context;
-    const { template, target, validate } = options;
-    this.destination = new Destination(template, { clock: context.clock, target }, validate);
   }
 
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly Outcome[]> {
@@ -76,7 +73,7 @@ export class TemplatedPublisher implements Publisher {
     const groups = new Map<string, number[]>();
     for (let index = 0; index < batch.length; index++) {
       try {
-        const name = this.destination.resolve(batch, index);
+        const name = this.options.destination.resolve(batch, index);
         const group = groups.get(name);
         if (group) group.push(index);
         else groups.set(name, [index]);

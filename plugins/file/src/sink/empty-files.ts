@@ -1,7 +1,8 @@
 import { appendFile } from "node:fs/promises";
 import { CsvEncoder, openPacker } from "@mqb/formats";
-import { isTemplate, type OpenContext, once, type Publisher, wrapPublisher } from "@mqb/sdk";
+import { batchOf, isTemplate, Message, type OpenContext, once, type Publisher, wrapPublisher } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
+import type { PathDestination } from "@mqb/sdk/unstable";
 import { type FileConfig, pathOf, recordSettings } from "../config.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { compressChunks } from "./encode.ts";
@@ -14,19 +15,18 @@ type Open = (path: string, context: OpenContext) => Promise<Publisher>;
 
 /**
  * Gives each table without rows a file with its header or schema, when a copy has reached the end of its input.
- * @param isValid Checks a path that contains the name of a table.
+ * @param destination Resolves the path if it is a template.
  */
 export function withEmptyFiles(
   inner: Publisher,
   config: FileConfig,
   context: OpenContext,
   open: Open,
-  isValid: (path: string) => boolean,
+  destination?: PathDestination,
 ): Publisher {
   const isPerTable = config.path.includes(TABLE_TOKEN);
-  const pathFor = (table = ""): string => config.path.replaceAll(TABLE_TOKEN, () => table);
   const isNeeded = isPerTable || (config.format === "csv" && !isStdout(config.path));
-  if (!context.drain?.endsAtBacklog || !isNeeded || isTemplate(pathFor())) return inner;
+  if (!context.drain?.endsAtBacklog || !isNeeded || isTemplate(config.path.replaceAll(TABLE_TOKEN, ""))) return inner;
   let tables: readonly TableDescription[] = [];
   let hasSent = false;
   return wrapPublisher(inner, {
@@ -42,12 +42,22 @@ export function withEmptyFiles(
       await inner.close();
       if (context.closing()?.reason !== "end" || (!isPerTable && tables.length > 1)) return;
       for (const table of tables) {
-        const path = pathFor(table.name);
-        if (isValid(path)) await createEmpty({ ...config, path }, table, context, open);
+        const path = destination ? tablePath(destination, table) : config.path;
+        if (path !== undefined) await createEmpty({ ...config, path }, table, context, open);
         else context.log.warn(`the table ${table.name} gets no file, because its name is not a valid file name`);
       }
     }),
   });
+}
+
+/** Returns the path that the rows of a table would get, or `undefined` if they would be rejected. */
+function tablePath(destination: PathDestination, { name }: TableDescription): string | undefined {
+  if (name === undefined) return undefined;
+  try {
+    return destination.resolve(batchOf([new Message("", { [CHANGE_METADATA.table]: name })]), 0);
+  } catch {
+    return undefined;
+  }
 }
 
 async function createEmpty(config: FileConfig, table: TableDescription, context: OpenContext, open: Open) {

@@ -1,7 +1,7 @@
 import { requireCodec } from "@mqb/codecs";
 import { withInferredTypes, withJsonCells } from "@mqb/dataset";
 import { describeError, isTemplate, type OpenContext, type Publisher } from "@mqb/sdk";
-import { pathProblem, TemplatedPublisher } from "@mqb/sdk/unstable";
+import { PathDestination, pathProblem, TemplatedPublisher } from "@mqb/sdk/unstable";
 import { type FileConfig, folderModeOf, pathOf } from "../config.ts";
 import { isDirectoryError } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
@@ -31,10 +31,12 @@ async function openFiles(config: FileConfig, context: OpenContext): Promise<Publ
     await requireCodec(config.compression);
     const protectionProblem = protectionCheck(config, context);
     const validate = (path: string) => pathProblem(path, template) ?? protectionProblem(path);
-    const files = new TemplatedPublisher({ template, target: template, validate, open }, context);
-    return withEmptyFiles(files, config, context, open, (path) => validate(path) === undefined);
+    const { clock, session } = context;
+    const destination = new PathDestination(template, "file", { clock, session, target: template }, validate);
+    const files = new TemplatedPublisher({ destination, target: template, open }, context);
+    return withEmptyFiles(files, config, context, open, destination);
   }
-  return withEmptyFiles(await openPublisher(config, context), config, context, open, () => true);
+  return withEmptyFiles(await openPublisher(config, context), config, context, open);
 }
 
 async function openPublisher(config: FileConfig, context: OpenContext): Promise<Publisher> {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import {
   codeOf,
+  Destination,
   isTemplate,
   OmittedMetadata,
   onAbort,
@@ -83,7 +84,8 @@ export async function openPublisher(
       const writer = new RecordBatches(producer, name, recordOptions);
       return new KafkaPublisher(writer, { ...settings, topic: name, release: async () => {} });
     };
-    const templated = new TemplatedPublisher({ template: topic, target: topic, validate: topicProblem, open }, context);
+    const destination = new Destination(topic, { clock: context.clock, target: topic }, topicProblem);
+    const templated = new TemplatedPublisher({ destination, target: topic, open }, context);
     return wrapPublisher(templated, {
       send: (batch, signal) => templated.send(batch, signal),
       close: once(async () => {

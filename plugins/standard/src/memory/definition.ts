@@ -1,6 +1,7 @@
 import {
   type CheckContext,
   defineEndpoint,
+  Destination,
   type Diagnostic,
   Diagnostics,
   errors,
@@ -136,7 +137,8 @@ export const memory = defineEndpoint({
         return openPublisher({ ...config, topic }, context);
       };
       const validate = (name: string) => (name === "" ? "it is empty" : undefined);
-      return new TemplatedPublisher({ template, target: template, validate, open }, context);
+      const destination = new Destination(template, { clock: context.clock, target: template }, validate);
+      return new TemplatedPublisher({ destination, target: template, open }, context);
     },
   },
   check,
