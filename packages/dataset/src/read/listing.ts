@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { errors } from "@mqb/sdk";
+import { NULL_PATH_VALUE } from "@mqb/sdk/unstable";
 import { type Bucket, compareKeys, type ObjectInfo } from "../bucket.ts";
 import { localKey } from "../local-bucket.ts";
 import { ignoring } from "../status.ts";
@@ -137,8 +138,9 @@ async function listBelow(dataset: Dataset, filter: PathFilter, signal?: AbortSig
   return { files, listed };
 }
 
-/** Spark, Hive and Hadoop mark their own files in these ways. `_col=1` is a partition. */
+/** Spark, Hive and Hadoop mark their own files in these ways. `_col=1` is a partition, and a path template names a null. */
 function isHidden(name: string, isFolder: boolean): boolean {
+  if (name.startsWith(NULL_PATH_VALUE)) return false;
   if (name.startsWith("_")) return !(isFolder && name.includes("="));
   return name.startsWith(".") || name.endsWith("$folder$");
 }

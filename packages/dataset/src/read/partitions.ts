@@ -1,9 +1,8 @@
 import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
 import { type MessageBatch, percentDecode } from "@mqb/sdk";
 import { type ColumnDescription, type ColumnType, formatDate, readDateTime } from "@mqb/sdk/tables";
-import { fieldsFrom, slabBatch } from "@mqb/sdk/unstable";
+import { fieldsFrom, NULL_PATH_VALUE, slabBatch } from "@mqb/sdk/unstable";
 
-const NULL_VALUE = "__HIVE_DEFAULT_PARTITION__";
 const COMMA = 0x2c;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
@@ -25,7 +24,7 @@ function valuesOf(folder: string): Map<string, string | null> {
     const at = segment.indexOf("=");
     if (at <= 0) continue;
     const value = segment.slice(at + 1);
-    values.set(percentDecode(segment.slice(0, at)), value === NULL_VALUE ? null : percentDecode(value));
+    values.set(percentDecode(segment.slice(0, at)), value === NULL_PATH_VALUE ? null : percentDecode(value));
   }
   return values;
 }
