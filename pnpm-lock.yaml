@@ -928,6 +928,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/host:
     dependencies:

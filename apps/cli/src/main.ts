@@ -108,12 +108,13 @@ function hostFor(options: SharedOptions, { cwd, environment }: Runtime, output: 
     createLogger(request: LoggerRequest) {
       const toStdout = environment["MQB_LOG_STDOUT"] === "1" && !request.stdoutInUse && !reservesStdio;
       const level = options.verbose ? "info" : "warn";
-      // Tables, publications and slots outlive the command, so their creation is shown by default, as is where a source starts.
+      // Tables, publications and slots outlive the command, so their creation is shown by default, as is where a source starts
+      // and what it skips in a file.
       const configured = environmentFilter(environment) ?? request.filter;
       const isBrief = !configured && !options.verbose;
       const filter = configured ?? {
         level,
-        modules: new Map(["created", "position"].map((name) => [name, "info" as const])),
+        modules: new Map(["created", "position", "layout"].map((name) => [name, "info" as const])),
       };
       if (levelOf(filter) === "debug") output.stacks = true;
       return createLogger({

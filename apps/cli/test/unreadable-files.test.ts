@@ -12,7 +12,7 @@ const rows = Array.from({ length: 2000 }, (_, i) => `row ${i}\n`);
 
 describe("a copy of a partly unreadable file fails with the row count and the offset", () => {
   it.each<[string, Uint8Array | string, string, number, RegExp]>([
-    ["UTF-16 CSV", Buffer.from("\uFEFFa\tb\n1\t2\n", "utf16le"), "format=csv", 0, /UTF-16.*not supported.*UTF-8/s],
+    ["UTF-16 CSV", Buffer.from("\uFEFFa\tb\n1\t2\n", "utf16le"), "format=csv", 0, /UTF-16.*csv\.encoding=utf-16le/s],
     ["a CSV quote that is never closed", 'a,b\n1,2\n3,"open\n4,5\n', "format=csv", 1, /byte 10 \(line 3\)/],
     [
       "a row with a field too many",

@@ -9,12 +9,8 @@ export function warnOnce(context: Context, kind: string, message: string): void 
   if (isFirst(context, kind)) context.log.warn(message);
 }
 
-/** Like `warnOnce`, for information. */
-export function infoOnce(context: Context, kind: string, message: string): void {
-  if (isFirst(context, kind)) context.log.info(message);
-}
-
-function isFirst({ session }: Context, kind: string): boolean {
+/** Whether nothing of this kind was logged in the run so far. */
+export function isFirst({ session }: Context, kind: string): boolean {
   const logged = session.ensure(WARNED, () => new Set());
   return logged.size < logged.add(kind).size;
 }

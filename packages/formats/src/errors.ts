@@ -121,7 +121,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   TITLE: errorRow<{ source: string; line: number }>({
     kind: "permanent",
     message: (p) => `${p.source} starts with a title or an empty row, and its header seems to be line ${p.line}`,
-    hint: (p) => `set csv.skip=${p.line - 1}, or csv.skip=0 if the first line is the header`,
+    hint: (p) => `set csv.skip=${p.line - 1}, or csv.header=true if the first line is the header`,
   }),
   NOT_A_HEADER: errorRow<{ source: string; line: number; reason: string; header: number | undefined }>({
     kind: "permanent",
@@ -131,10 +131,13 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
         ? "skip the lines above the header with csv.skip=N, set csv.header=false if there is none, or csv.header=true if this is it"
         : `if the header is line ${p.header}, set csv.skip=${p.header - 1}`,
   }),
-  NO_HEADER: errorRow<{ source: string; line: number }>({
+  NO_HEADER: errorRow<{ source: string; line: number; hasTitle: boolean }>({
     kind: "permanent",
     message: (p) => `${p.source}: line ${p.line} looks like a record, not like a header`,
-    hint: "set csv.header=false and name the columns with csv.columns, or set csv.header=true if it is the header",
+    hint: (p) =>
+      p.hasTitle
+        ? `set csv.skip=${p.line - 1}&csv.header=false if there is no header, or csv.skip=0&csv.header=true if the first line is one`
+        : "set csv.header=false and name the columns with csv.columns, or set csv.header=true if it is the header",
   }),
   NOT_A_RECORD: errorRow<{ source: string; where: string; what: string; skip: number }>({
     kind: "permanent",

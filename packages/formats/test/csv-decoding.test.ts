@@ -1,7 +1,5 @@
 import type {} from "@mqb/core/unstable";
 import { describe, expect, it } from "vitest";
-import { readStreamHeader } from "../src/decode/csv.ts";
-import { csvSettings } from "../src/index.ts";
 import { decodeAll, decoder, type Options, payloads } from "./support.ts";
 
 const csv = (input: string, options: Options = {}) => payloads(decodeAll(input, { format: "csv", ...options }));
@@ -34,7 +32,7 @@ describe("CSV rows", () => {
 
   it("make equal names unique", () => {
     expect(csv("id,amount,amount\n1,10,20\n")).toEqual(['{"id":"1","amount":"10","amount_2":"20"}']);
-    expect(csv("id,,\n1,a,b\n")).toEqual(['{"id":"1","":"a","_2":"b"}']);
+    expect(csv("id,,\n1,a,b\n", { csv: { header: true } })).toEqual(['{"id":"1","":"a","_2":"b"}']);
   });
 
   it("support a backslash escape", () => {
@@ -69,17 +67,19 @@ describe("CSV rows", () => {
     expect(() => reader.take(10)).toThrow(/line 3\): the quoted field that opens here is longer than 100 bytes/);
   });
 
-  it("in UTF-16 are rejected", () => {
-    const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from("a\tb\n", "utf16le")]);
-    expect(() => decodeAll(utf16, { format: "csv" })).toThrow(expect.objectContaining({ code: "MQB_FORMATS_UTF16" }));
+  it.each(["\ufeffa\tb\n", "a,b\r\n1,2\r\n"])("in UTF-16 are rejected: %j", (text) => {
+    expect(() => decodeAll(Buffer.from(text, "utf16le"), { format: "csv" })).toThrow(
+      "(line 1): the line is not valid UTF-8",
+    );
   });
 
   it("can be resumed after the header", () => {
     const input = "id;name\n1;a\n2;b\n";
-    const settings = csvSettings({ separator: "auto" });
-    const header = readStreamHeader(settings, Buffer.from("\n"), Buffer.from(input.slice(0, 12)), false)!;
-    expect(header).toEqual({ columns: ["id", "name"], separator: 59 });
-    expect(csv(input.slice(12), { csv: { separator: "auto" }, header, offset: 12 })).toEqual(['{"id":"2","name":"b"}']);
+    const first = decoder({ format: "csv", csv: { separator: "auto" } });
+    first.feed(Buffer.from(input.slice(0, 12)));
+    first.take(1);
+    const { layout } = first;
+    expect(csv(input.slice(12), { csv: { separator: "auto" }, layout, offset: 12 })).toEqual(['{"id":"2","name":"b"}']);
   });
 
   it("are stored contiguously as JSON lines", () => {

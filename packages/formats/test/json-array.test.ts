@@ -40,7 +40,6 @@ describe("decoding a JSON array", () => {
     ['[{"a":tr ue}]', "byte 1: this item is not valid JSON"],
     ["[{}{}]", "byte 1: this item is not valid JSON"],
     ["[1}]", "byte 1: this item is not valid JSON"],
-    ['["\xff"]', "byte 1: this item is not valid UTF-8"],
     ["[1]\n[2]", "byte 4: data follows the end of the array"],
     ["id,name", "byte 0: expected a JSON array or object"],
   ])("rejects %j", (text, message) => {

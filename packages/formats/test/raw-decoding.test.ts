@@ -39,11 +39,6 @@ describe("raw records", () => {
     expect([decoded!.offsetAfter(0), decoded!.offsetAfter(1)]).toEqual([2, 6]);
   });
 
-  it("that are UTF-16 are rejected before the first one", () => {
-    const utf16 = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from("ab\n", "utf16le")]);
-    expect(() => decodeAll(utf16, {})).toThrow(expect.objectContaining({ code: "MQB_FORMATS_UTF16" }));
-  });
-
   it("that are too long end the stream after the records before, with their offset", () => {
     const reader = decoder({ maxMessageBytes: 4 });
     reader.feed(Buffer.from("ab\ntoo long\ncd\n"));

@@ -6,6 +6,9 @@ import { type CsvConfig, csvSettings } from "../src/index.ts";
 
 export type Options = Partial<Omit<DecoderOptions, "csv">> & { readonly csv?: CsvConfig };
 
+/** The `csv` block that a path such as `orders.csv` implies. */
+export const SHORT_FORM: CsvConfig = { null: "", separator: "auto", skip: "auto", empty_rows: "skip", trim: true };
+
 export function decoder(options: Options) {
   const { csv, ...rest } = options;
   return createDecoder({

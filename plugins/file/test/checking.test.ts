@@ -52,6 +52,14 @@ describe("a configuration", () => {
       "consume",
     ],
     [
+      "a multi-byte encoding with subscribe",
+      "input",
+      { path: "d", format: "csv", csv: { encoding: "utf-16" }, mode: "subscribe" },
+      "error",
+      "utf-16le",
+      "mode: consume",
+    ],
+    [
       "compression with delete",
       "input",
       { path: "d", compression: "gzip", mode: "consume", delete: true },

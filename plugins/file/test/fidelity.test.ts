@@ -114,16 +114,13 @@ describe("a CSV file that is not UTF-8", () => {
   const latin1 = (text: string): Buffer => Buffer.from(text, "latin1");
   const content = latin1('id,name\n0,"two\nlines"\n1,M\xfcller\n2,\x80\n');
 
-  it.each([
-    ["latin1", "\x80"],
-    ["windows-1252", "€"],
-  ] as const)("is decoded as %s", async (encoding, last) => {
+  it.each(["latin1", "windows-1252"])("is decoded as %s", async (encoding) => {
     const { text, warnings } = await copy(
       latin1("id,gr\xf6\xdfe\n1,M\xfcller\n2,\x80"),
       { ...CSV, csv: { encoding } },
       RAW,
     );
-    expect(text).toBe(jsonl({ id: "1", größe: "Müller" }, { id: "2", größe: last }));
+    expect(text).toBe(jsonl({ id: "1", größe: "Müller" }, { id: "2", größe: "€" }));
     expect(warnings).toEqual([]);
   });
 

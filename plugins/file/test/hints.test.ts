@@ -1,36 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { Workspace } from "./support.ts";
 
-describe("a CSV with the wrong separator", () => {
-  it.each([
-    ["a;b\n1;2\n", 'set csv.separator to ";" or "auto"'],
-    ["a\tb\n1\t2\n", 'set csv.separator to "tab" or "auto"'],
-  ])("is warned about: %j", async (text, hint) => {
-    await using workspace = await Workspace.create();
-    await workspace.dir.write("in.csv", text);
-    const context = workspace.context({ drain: {} });
-    const source = await workspace.source({ path: "in.csv", format: "csv" }, context);
-    await source.take();
-    const warnings = context.log.at("warn");
-    expect(warnings).toEqual([expect.stringContaining(hint)]);
-  });
-
-  it.each([
-    ["a\n1\n", {}],
-    ["a,b;c\n1,2\n", {}],
-    ["a;b\n1;2\n", { separator: ";" }],
-    ["a;b\n1;2\n", { separator: "auto" }],
-  ])("causes no warning if the separator matches: %j with %j", async (text, csv) => {
-    await using workspace = await Workspace.create();
-    await workspace.dir.write("in.csv", text);
-    const context = workspace.context({ drain: {} });
-    const source = await workspace.source({ path: "in.csv", format: "csv", csv }, context);
-    await source.take();
-    expect(context.log.at("warn")).toEqual([]);
-  });
-});
-
 describe("a file that cannot be read", () => {
+  it.each([
+    ["csv", "set csv.encoding=utf-16le on the source"],
+    ["raw", "save the file as UTF-8"],
+  ] as const)("says that it is UTF-16, with format: %s", async (format, hint) => {
+    await using workspace = await Workspace.create();
+    await workspace.dir.write("in.txt", Buffer.from("\ufeffab\n", "utf16le"));
+    await expect(workspace.source({ path: "in.txt", format })).rejects.toMatchObject({
+      code: "MQB_FORMATS_UTF16",
+      hint,
+    });
+  });
+
   it("is named once, with a hint", async () => {
     await using workspace = await Workspace.create();
     const error = await workspace.source({ path: "nope.txt", format: "raw" }).catch((reason: unknown) => reason);

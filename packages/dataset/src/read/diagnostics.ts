@@ -9,7 +9,7 @@ import {
 } from "@mqb/formats";
 import { errors, freshId, type OpenContext } from "@mqb/sdk";
 import { datasetErrors } from "../errors.ts";
-import { infoOnce, warnOnce } from "../warn-once.ts";
+import { isFirst, warnOnce } from "../warn-once.ts";
 import { ColumnNames } from "./column-names.ts";
 import type { ReadOptions, RecordSettings } from "./options.ts";
 import { type Unwrap, UnwrappingDecoder } from "./unwrap.ts";
@@ -51,6 +51,7 @@ export function decoderOptions(
   context: Pick<OpenContext, "log" | "session">,
 ): FileDecoderOptions {
   const { log } = context;
+  const layoutLog = log.module?.("layout") ?? log;
   const { path, records_at: at } = config;
   const { format } = settings;
   const onOmitted: Unwrap["onOmitted"] = (pointer, fields) => {
@@ -66,8 +67,8 @@ export function decoderOptions(
     isJsonLines: config.single_line_json === true,
     // Each title is data that is not copied, but the files of a folder need not repeat their separator.
     onLayout: (description, hasTitle) =>
-      hasTitle ? log.info(`${path}: ${description}`) : infoOnce(context, description, `${path}: ${description}`),
-    onEmptyRows: (count) => log.info(`${path}: skipped ${count} empty row(s); csv.empty_rows=keep reads them`),
+      (hasTitle || isFirst(context, description)) && layoutLog.info(`${path}: ${description}`),
+    onEmptyRows: (count) => layoutLog.info(`${path}: skipped ${count} empty row(s); csv.empty_rows=keep reads them`),
     renameColumns: ColumnNames.of(context).unify,
     unwrap: at && unwraps ? { at, isPipe: path === "/dev/stdin", onOmitted } : undefined,
     onMixedColumn: (column) =>

@@ -5,7 +5,7 @@ import { formatErrors, toFormatError } from "../errors.ts";
 import { NullHints } from "./csv-null-hints.ts";
 import { type DecodedBatch, type DecoderOptions, type Stamp, skippedRecords } from "./decoder.ts";
 import type { CsvLayout } from "./layout/find-layout.ts";
-import { isTotalsRow } from "./layout/plausibility.ts";
+import { TotalsFinder } from "./layout/totals.ts";
 import { slabOf, stampFields } from "./lines.ts";
 
 /** Covers the batches in flight in a route with four workers, plus those being decoded. */
@@ -19,6 +19,7 @@ export class CsvRows {
   private readonly pool = new BufferPool(POOLED_SLABS);
   private readonly reader: CsvToJson;
   private readonly nullHints: NullHints;
+  private readonly totals: TotalsFinder | undefined;
   /** Skipped records that the next `take` returns. */
   private skipped: DecodedBatch | undefined;
   /** An error to throw after the preceding rows have been returned. */
@@ -36,6 +37,7 @@ export class CsvRows {
     this.layout = layout;
     this.options = options;
     this.nullHints = new NullHints(options);
+    this.totals = csv.skip === "auto" ? new TotalsFinder(this.columns, layout.sample) : undefined;
     this.isAtFirstRow = offset === layout.start.offset;
     if (skipped > 0) this.skipped = skippedRecords(skipped, offset);
     this.reader = new CsvToJson({
@@ -85,7 +87,7 @@ export class CsvRows {
     const slab = this.takeSlab(max);
     if (!slab) return this.reportEmptyRows();
 
-    const fatal = this.firstRaggedRow(slab) ?? this.totalsRow(slab);
+    const fatal = earlier(this.firstRaggedRow(slab), this.firstTotalsRow(slab));
     this.isAtFirstRow = false;
     this.pendingError = fatal?.error;
     if (fatal?.index === 0) throw fatal.error;
@@ -139,19 +141,12 @@ export class CsvRows {
     return { index, error: formatErrors.RAGGED_ROW({ source, offset, line, fields, columns, cause }) };
   }
 
-  /** Checks the last row of the input so far. */
-  private totalsRow({ bytes, starts, ends }: CsvSlab): FatalRow | undefined {
-    const { source, csv } = this.options;
-    if (csv.skip !== "auto" || this.reader.pending > 0) return undefined;
-
-    const index = starts.findLastIndex((start, at) => start !== ends[at]);
+  private firstTotalsRow(slab: CsvSlab): FatalRow | undefined {
+    const index = this.totals?.find(slab) ?? -1;
     if (index < 0) return undefined;
-    const cells = JSON.parse(bytes.toString("utf8", starts[index], ends[index])) as Record<string, string | null>;
-    const row = this.columns.map((name) => cells[name]?.trim() ?? "");
-    if (!isTotalsRow(row, this.layout.sample)) return undefined;
-
-    const skip = this.layout.linesAbove;
-    return { index, error: formatErrors.NOT_A_RECORD({ source, where: "the last row", what: "totals", skip }) };
+    const where = `the row before byte ${slab.offsetAfter(index)}`;
+    const { source } = this.options;
+    return { index, error: formatErrors.NOT_A_RECORD({ source, where, what: "totals", skip: this.layout.linesAbove }) };
   }
 
   private reportOddRows(slab: CsvSlab): void {
@@ -173,4 +168,8 @@ export class CsvRows {
 interface FatalRow {
   readonly index: number;
   readonly error: Error;
+}
+
+function earlier(a: FatalRow | undefined, b: FatalRow | undefined): FatalRow | undefined {
+  return a && b && b.index < a.index ? b : (a ?? b);
 }

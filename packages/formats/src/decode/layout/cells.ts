@@ -34,8 +34,12 @@ export function isTyped(kind: CellKind): boolean {
   return kind !== "blank" && kind !== "text";
 }
 
-/** Whether each cell is filled. `""` is a value, unless the program that saved the file quotes every cell. */
+/** Whether each cell is filled. `""` is a value, except as the padding of a title from a program that quotes every cell. */
 export function filledCells({ cells }: CsvRecord): boolean[] {
+  const values = cells.filter(({ value }) => value.trim() !== "");
   const quotesAll = cells.every(({ value, written }) => value.trim() !== written.trim());
-  return cells.map(({ value, written }) => (quotesAll ? value : written).trim() !== "");
+  // In `"a;b",""`, both cells need their quotes.
+  const minWidth = values.some(({ value }) => /[,;|"\t\r\n]/.test(value)) ? 3 : 2;
+  const isPadded = quotesAll && values.length <= 1 && cells.length >= minWidth;
+  return cells.map(({ value, written }) => (isPadded ? value : written).trim() !== "");
 }

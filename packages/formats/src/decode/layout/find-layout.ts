@@ -101,7 +101,8 @@ export function findLayout(head: Head, options: LayoutOptions): CsvLayout | unde
 function readAll(head: Head, { csv, delimiter, source, maxMessageBytes }: LayoutOptions): Reading[] {
   const { bytes } = head;
   const limits = { maxFieldBytes: Math.min(csv.maxFieldBytes, maxMessageBytes), maxRecordBytes: maxMessageBytes };
-  const findsTitles = csv.header && typeof csv.skip !== "number";
+  // Without `csv.skip`, titles are found only to be refused.
+  const findsTitles = csv.header && (csv.skip === "auto" || (csv.skip === undefined && !csv.isDeclared.header));
   const trims = csv.header && csv.trim;
   const isUsable = (byte: number): boolean => byte !== csv.quote && byte !== csv.escape && !delimiter.includes(byte);
   const main = csv.separator === "auto" ? (SEPARATORS.find(isUsable) ?? COMMA) : csv.separator;

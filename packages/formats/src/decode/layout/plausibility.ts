@@ -1,10 +1,9 @@
-/** Tells a header from a record, and a record from a row that only annotates the table. */
+/** Tells a header from a record, and a record from a row of units. */
 import { isTyped, kindOf, kindOfColumn, type Row } from "./cells.ts";
 
 const YEAR = /^(?:19|20)\d\d$/;
 const UNIT =
   /^(?:[([][\p{L}\p{Sc}%°/ ²³]{1,12}[)\]]|\p{Sc}|%|°[CF]|[kcm]?m[²³]?|[km]?g|m?[ls]|min|h|km\/h|m\/s|kWh?|pcs|EUR|USD|GBP|CHF)$/u;
-const TOTAL = /^(?:(?:grand )?totals?|sum|summe|gesamt):?$/i;
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
@@ -44,18 +43,4 @@ export function isUnitsRow(row: Row, below: readonly Row[]): boolean {
   const filled = [...row.keys()].filter((column) => row[column] !== "");
   const isUnit = (column: number): boolean => UNIT.test(row[column]!) && kindOfColumn(below, column) === "number";
   return row.length > 1 && below.length >= MIN_RECORDS && filled.length > 0 && filled.every(isUnit);
-}
-
-/** Whether `row` has a label such as `Total` and numbers, but lacks something that every record of `sample` has. */
-export function isTotalsRow(row: Row, sample: readonly Row[]): boolean {
-  const label = row.findIndex((cell) => cell !== "");
-  if (!TOTAL.test(row[label] ?? "")) return false;
-
-  const kinds = row.slice(label + 1).map((cell) => kindOf(cell));
-  if (!kinds.includes("number") || kinds.some((kind) => kind !== "number" && kind !== "blank")) return false;
-
-  const records = sample.filter((other) => !TOTAL.test(other[label] ?? ""));
-  const isRequired = (column: number): boolean => records.every((other) => other[column]);
-  const lacksCell = row.some((cell, column) => cell === "" && isRequired(column));
-  return records.length >= MIN_RECORDS && (lacksCell || isTyped(kindOfColumn(records, label)));
 }

@@ -1,5 +1,5 @@
 /** The ways to read the start of a CSV file, one for each separator, and the choice among them. */
-import { type CsvDialect, type CsvRecord, readCsvRecords } from "@mqb/kernel";
+import { type CsvCell, type CsvDialect, type CsvRecord, readCsvRecords } from "@mqb/kernel";
 import { filledCells } from "./cells.ts";
 
 /** The sample ends after this many records below the header, or with the record that reaches this many bytes. */
@@ -16,6 +16,8 @@ export interface Reading {
   /** The header, or the first record of a file without one. */
   readonly first: CsvRecord;
   readonly rows: readonly CsvRecord[];
+  /** Whether each quote in the first line belongs to a quoted field. */
+  readonly isWellQuoted: boolean;
   /** Whether the file may have records that the sample would include, but that have not arrived. */
   readonly isShort: boolean;
 }
@@ -78,8 +80,16 @@ function sample(head: Buffer, { dialect, isFinal, limits, findsTitles }: Reading
   }
 
   const [first, ...rows] = filled.slice(Math.max(header, 0));
-  const { separator } = dialect;
-  return first && { separator, above: records.slice(0, records.indexOf(first)), first, rows, isShort };
+  if (!first) return undefined;
+  const above = records.slice(0, records.indexOf(first));
+  const isWellQuoted = filled[0]!.cells.every((cell) => !hasStrayQuote(cell, dialect));
+  return { separator: dialect.separator, above, first, rows, isWellQuoted, isShort };
+}
+
+function hasStrayQuote({ value, written }: CsvCell, { quote: byte }: CsvDialect): boolean {
+  if (byte == null) return false;
+  const quote = String.fromCharCode(byte);
+  return written.includes(quote) && written.trim() !== quote + value.replaceAll(quote, quote + quote) + quote;
 }
 
 /** A record with one filled cell may be a title, but not `,value`, the header that R and pandas write. */
@@ -104,13 +114,13 @@ export function fits(reading: Reading): boolean {
 }
 
 /** Returns the best readings. There are several if the file is ambiguous. */
-export function bestReadings(readings: readonly Reading[]): readonly Reading[] {
+export function bestReadings(all: readonly Reading[]): readonly Reading[] {
+  // A separator within quotes or brackets is part of a name.
+  const readings = highest(all, ({ isWellQuoted }) => Number(isWellQuoted));
   const fitting = readings.filter(fits);
   const criteria: ((reading: Reading) => number)[] = [
     (reading) => -titlesOf(reading).length,
     (reading) => Number(countFitting(reading) === reading.rows.length),
-    // A separator within quotes or brackets is part of a name.
-    ({ first }) => -first.cells.some(({ written }) => /^[^"]/.test(written.trim()) && written.includes('"')),
     ({ first }) => -first.cells.some(({ value }) => value.split(/[([]/).length !== value.split(/[)\]]/).length),
     ({ first, rows }) => (rows.length === 0 ? first.cells.length : 0),
   ];

@@ -41,7 +41,8 @@ const twoSeparators: Check = ({ rows }, { csv, source, best }) => {
 const oneColumn: Check = (reading, { csv, source, readings }) => {
   if (reading.first.cells.length > 1 || csv.isDeclared.separator || csv.isDeclared.header) return undefined;
 
-  const other = readings.find(({ above, first, rows }) => {
+  const other = readings.find(({ above, first, rows, isWellQuoted }) => {
+    if (reading.isWellQuoted && !isWellQuoted) return false;
     const lines = [...above, first, ...rows];
     return (firstOfMajority(lines.slice(1)) ?? firstOfMajority(lines) ?? { cells: [] }).cells.length > 1;
   });
@@ -109,9 +110,9 @@ const gaps: Check = ({ first, rows }, { csv, source, lineOf }) => {
   });
 };
 
-const noHeader: Check = ({ first, rows }, { csv, source, lineOf }) => {
+const noHeader: Check = ({ above, first, rows }, { csv, source, lineOf }) => {
   if (csv.isDeclared.header || !looksLikeRecord(rowOf(first), rows.map(rowOf))) return undefined;
-  return formatErrors.NO_HEADER({ source, line: lineOf(first.start) });
+  return formatErrors.NO_HEADER({ source, line: lineOf(first.start), hasTitle: above.length > 0 });
 };
 
 const units: Check = ({ first, rows: [row, ...below] }, { csv, source, lineOf }) => {

@@ -1,0 +1,63 @@
+import type { CsvSlab } from "@mqb/kernel";
+import { isTyped, kindOf, kindOfColumn, type Row } from "./cells.ts";
+
+const LABELS = ["total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt"];
+const LABEL = new RegExp(`^(?:${LABELS.join("|")}):?$`, "i");
+const PREFIXES = new Set(LABELS.map((label) => prefixAt(Buffer.from(label), 0)));
+const INITIALS = Uint8Array.from(
+  { length: 256 },
+  (_, byte) => +LABELS.some((label) => label.charCodeAt(0) === (byte | 32)),
+);
+const LETTER_N = 110;
+/** Fewer records do not show what a column holds. */
+const MIN_RECORDS = 2;
+
+/** Finds the rows of totals that reports have below their records. */
+export class TotalsFinder {
+  private readonly columns: readonly string[];
+  private readonly sample: readonly Row[];
+  /** The size of `,"name":` for each column. */
+  private readonly keySizes: readonly number[];
+
+  constructor(columns: readonly string[], sample: readonly Row[]) {
+    this.columns = columns;
+    this.sample = sample;
+    this.keySizes = columns.map((name) => Buffer.byteLength(`,${JSON.stringify(name)}:`));
+  }
+
+  /** Returns the index of the first such row, or -1. A row is parsed only if its first value starts like a label. */
+  find({ bytes, starts, ends, count }: CsvSlab): number {
+    const { keySizes } = this;
+    for (let index = 0; index < count; index++) {
+      const end = ends[index]!;
+      let at = starts[index]! + keySizes[0]!;
+      for (let column = 1; column < keySizes.length && bytes[at] === LETTER_N; column++)
+        at += "null".length + keySizes[column]!;
+      if (at + 4 >= end || INITIALS[bytes[at + 1]!] === 0 || !PREFIXES.has(prefixAt(bytes, at + 1))) continue;
+
+      const cells = JSON.parse(bytes.toString("utf8", starts[index], end)) as Record<string, string | null>;
+      if (this.isTotals(this.columns.map((name) => cells[name]?.trim() ?? ""))) return index;
+    }
+    return -1;
+  }
+
+  /** Whether `row` has a label and numbers, but lacks something that every record of the sample has. */
+  private isTotals(row: Row): boolean {
+    const label = row.findIndex((cell) => cell !== "");
+    if (!LABEL.test(row[label] ?? "")) return false;
+
+    const records = this.sample.filter((other) => !LABEL.test(other[label] ?? ""));
+    const sums = [...row.keys()].filter((column) => column > label && kindOf(row[column]) !== "blank");
+    const isSum = (column: number): boolean =>
+      kindOf(row[column]) === "number" && kindOfColumn(records, column) === "number";
+    if (sums.length === 0 || !sums.every(isSum)) return false;
+
+    const lacksCell = row.some((cell, column) => cell === "" && records.every((other) => other[column]));
+    return records.length >= MIN_RECORDS && (lacksCell || isTyped(kindOfColumn(records, label)));
+  }
+}
+
+/** Three letters in lower case, as one number. */
+function prefixAt(bytes: Buffer, at: number): number {
+  return bytes.readUIntBE(at, 3) | 0x202020;
+}
