@@ -44,10 +44,11 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `${p.source} is UTF-16, not UTF-8`,
     hint: (p) => (p.csvEncoding ? `set csv.encoding=${p.csvEncoding} on the source` : "save the file as UTF-8"),
   }),
-  NOT_JSON_LINES: errorRow<{ source: string }>({
+  NOT_JSON_LINES: errorRow<{ source: string; cause: "document" | "carriage_returns" }>({
     kind: "permanent",
-    message: (p) => `${p.source} is not JSON Lines: it starts with an array or an object that spans several lines`,
-    hint: "add ?format=json_array to the source",
+    message: (p) =>
+      `${p.source} is not JSON Lines: ${p.cause === "document" ? "it starts with an array or an object that spans several lines" : "its lines end with a carriage return only"}`,
+    hint: "add ?format=json_array to the source, which reads an array or a sequence of objects",
   }),
   BACKSLASH_QUOTE: errorRow<FileLocation & { line: number | undefined }>({
     kind: "permanent",

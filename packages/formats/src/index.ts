@@ -21,17 +21,10 @@ export {
 } from "./config.ts";
 export { createDecoder, createEncoder } from "./create.ts";
 export { type CsvSettings, checkCsv, csvSettings, kernelDialect, otherEncoding } from "./csv-dialect.ts";
-export {
-  type DecodedBatch,
-  type DecoderOptions,
-  type RaggedReport,
-  type RecordDecoder,
-  recordCount,
-  recordsBefore,
-  type Stamp,
-} from "./decode/decoder.ts";
+export type { DecodedBatch, DecoderOptions, RaggedReport, RecordDecoder, Stamp } from "./decode/decoder.ts";
 export type { CsvLayout } from "./decode/layout/find-layout.ts";
 export { CsvHead } from "./decode/layout/head.ts";
+export { recordCount, recordsBefore } from "./decode/skipping.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
 export { endsWithinQuotes, parseHeader } from "./encode/csv-append.ts";

@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { csvConfig, openUnpacker, type Packing } from "../src/index.ts";
+import { csvConfig, openUnpacker, type Packing, recordCount } from "../src/index.ts";
 import { decodeAll, decoder, payloads } from "./support.ts";
 
 /** Unpacks one byte at a time, so that every character is split. */
@@ -71,8 +71,19 @@ describe("JSON Lines", () => {
     expect(payloads(decodeAll(latin1, {}))).toHaveLength(3);
   });
 
-  it.each(['[\n{"a":1}\n]\n', '{\r\n  "a": 1\r\n}\r\n', '[{"a":1},\n{"a":2}]\n'])("are not the document %j", (text) => {
-    expect(() => decodeAll(text, { isJsonLines: true })).toThrow("in.dat is not JSON Lines");
+  it.each(['[\n{"a":1}\n]\n', '{\r\n  "a": 1\r\n}\r\n', '[{"a":1},\n{"a":2}]\n', "{}\r{}\r"])(
+    "are not the document %j",
+    (text) => {
+      expect(() => decodeAll(text, { isJsonLines: true })).toThrow("in.dat is not JSON Lines");
+    },
+  );
+
+  it("skip lines of spaces, which keep their numbers", () => {
+    const batches = decodeAll("{}\n \t\n {}\n  \n", { isJsonLines: true }, 100, 100);
+    expect([payloads(batches), batches.map(recordCount)]).toEqual([
+      ["{}", " {}"],
+      [3, 1],
+    ]);
   });
 
   it("may be arrays, or start with a damaged line", () => {

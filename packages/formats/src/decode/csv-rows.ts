@@ -3,10 +3,11 @@ import { type CsvSlab, CsvToJson } from "@mqb/kernel";
 import { kernelDialect } from "../csv-dialect.ts";
 import { formatErrors, toFormatError } from "../errors.ts";
 import { NullHints } from "./csv-null-hints.ts";
-import { type DecodedBatch, type DecoderOptions, type Stamp, skippedRecords } from "./decoder.ts";
+import type { DecodedBatch, DecoderOptions, Stamp } from "./decoder.ts";
 import type { CsvLayout } from "./layout/find-layout.ts";
 import { TotalsFinder } from "./layout/totals.ts";
 import { slabOf, stampFields } from "./lines.ts";
+import { skippedRecords, withoutEmpty } from "./skipping.ts";
 
 /** Covers the batches in flight in a route with four workers, plus those being decoded. */
 const POOLED_SLABS = 6;
@@ -104,30 +105,19 @@ export class CsvRows {
     }
   }
 
-  /** Returns the first `count` records of the slab. Empty rows at their end become the next batch. */
+  /** Returns the first `count` records of the slab. */
   private batchOf(slab: CsvSlab, count: number, stamp: Stamp | undefined): DecodedBatch {
     const { bytes, starts, ends } = slab;
-    const release = (): void => this.pool.release(bytes);
-    const batch = slabBatch(slabOf(slab), stampFields(slab, stamp));
-    let filled = 0;
-    for (let index = 0; index < count; index++) if (starts[index] !== ends[index]) filled++;
-    if (filled === slab.count)
-      return { batch, offset: slab.offset, offsetAfter: (index) => slab.offsetAfter(index), release };
-
-    this.unreportedEmptyRows += count - filled;
-    const kept = Uint32Array.from({ length: count }, (_, index) => index).filter((at) => starts[at] !== ends[at]);
-    const covered = (kept.at(-1) ?? -1) + 1;
-    const rest = covered < count ? skippedRecords(count - covered, slab.offsetAfter(count - 1)) : undefined;
-    if (filled === 0) return { ...rest!, release };
-
-    this.skipped = rest;
-    return {
-      batch: batch.select(kept),
-      offset: slab.offsetAfter(covered - 1),
-      offsetAfter: (index) => slab.offsetAfter(kept[index]!),
-      numbers: kept,
-      release,
+    const all: DecodedBatch = {
+      batch: slabBatch(slabOf(slab), stampFields(slab, stamp)),
+      offset: slab.offset,
+      offsetAfter: (index) => slab.offsetAfter(index),
+      release: () => this.pool.release(bytes),
     };
+    const [decoded, skipped] = withoutEmpty(all, count, (index) => starts[index] === ends[index]);
+    this.skipped = skipped;
+    this.unreportedEmptyRows += count - decoded.batch.length;
+    return decoded;
   }
 
   private firstRaggedRow({ ragged: [ragged] }: CsvSlab): FatalRow | undefined {

@@ -1,4 +1,4 @@
-import { batchOf, type MessageBatch } from "@mqb/core/plugin";
+import type { MessageBatch } from "@mqb/core/plugin";
 import type { OversizeRecord } from "@mqb/kernel";
 import type { CsvSettings } from "../csv-dialect.ts";
 import type { NonEnvelopeReason } from "../envelope/parse.ts";
@@ -19,22 +19,6 @@ export interface DecodedBatch {
   readonly numbers?: Uint32Array | undefined;
   /** Recycles the batch's memory. Optional; call it at most once, when the batch is no longer referenced. */
   release?(): void;
-}
-
-/** A batch that stands for `count` records which end at `offset`, and become no messages. */
-export function skippedRecords(count: number, offset: number): DecodedBatch {
-  return { batch: batchOf([]), offset, offsetAfter: () => offset, skipped: count };
-}
-
-/** The number of the batch's records before message `index`. Skipped records count, because stored positions count them. */
-export function recordsBefore(numbers: DecodedBatch["numbers"], index: number): number {
-  return numbers?.[index] ?? index;
-}
-
-/** The number of records that a batch stands for, including skipped ones. */
-export function recordCount(decoded: Pick<DecodedBatch, "batch" | "oversize" | "skipped" | "numbers">): number {
-  const { batch, oversize, skipped, numbers } = decoded;
-  return oversize ? 1 : (skipped ?? recordsBefore(numbers, batch.length - 1) + 1);
 }
 
 /**

@@ -102,6 +102,19 @@ export const files = [
     lab.read(csv(lab.write("in", "a,b\r1,2\r3,4\r"))),
   ),
   claim(
+    "CSV with a title",
+    { mqBridge: ["ends", '{"T":"a","":"b"}', '{"T":"1","":"2"}'], mqb: ["fails"], log: "title" },
+    (lab) => lab.read(csv(lab.write("in", "T,\na,b\n1,2\n"))),
+  ),
+  claim("CSV with semicolons", { mqBridge: ["ends", '{"a;b":"1;2"}'], mqb: ["fails"], log: "one column" }, (lab) =>
+    lab.read(csv(lab.write("in", "a;b\n1;2\n"))),
+  ),
+  claim(
+    "CSV with backslash escapes",
+    { mqBridge: ["ends", '{"a":"x\\\\y\\""}'], mqb: ["fails"], log: "backslash" },
+    (lab) => lab.read(csv(lab.write("in", 'a\n"x\\"y"\n'))),
+  ),
+  claim(
     "a payload that contains a long delimiter",
     { mqBridge: "ends", mqb: "fails", log: "split at the delimiter" },
     (lab) => lab.drain(lab.payloads("a##b"), raw("out", { delimiter: "##" })),
