@@ -132,7 +132,7 @@ export { ChangeStep, type RowStep } from "./tables/changes/change-step.ts";
 export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./tables/inference/cell-misfits.ts";
 export { isOpenEnded } from "./tables/inference/prefix.ts";
 export { prevailingType } from "./tables/inference/stored-type.ts";
-export { creationLog } from "./tables/sink/creation-log.ts";
+export { creationLog, logNoTable } from "./tables/sink/creation-log.ts";
 export { checkRecopy, EMPTY_TARGET_ON_RECOPY } from "./tables/source/recopy.ts";
 export { shortenName } from "./tables/values/shorten-name.ts";
 

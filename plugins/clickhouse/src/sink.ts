@@ -33,7 +33,7 @@ import {
   stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
-import { changeErrors, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
+import { changeErrors, logNoTable, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
@@ -240,7 +240,10 @@ class RowWriter implements Writer<Row> {
     const { constant } = this.destination;
     if (constant === undefined || !this.schema || this.hasRows) return;
     const [source, other] = await this.context.tables.describeInput();
-    if (source && !other && !this.hasRows) await this.schema.ensure(constant, source, [], this.context.signal);
+    if (!source || other || this.hasRows) return;
+
+    const exists = await this.schema.ensure(constant, source, [], this.context.signal);
+    if (!exists && source.untyped) logNoTable(this.context, this.context.target);
   }
 
   async reload(name: string, signal: AbortSignal): Promise<Table> {

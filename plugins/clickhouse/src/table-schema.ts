@@ -207,8 +207,9 @@ export class TableSchema {
     const plainKey = hasEvents ? [] : (source?.primaryKey ?? []).map(columnName);
     const key = isVersioned ? this.changeKey(source, rows) : plainKey;
     const names = this.newColumns(source, rows, []);
-    // Without rows, the fields that a partial description lacks would never get their columns.
-    if (!key || names.length === 0 || (rows.length === 0 && source?.partial)) return undefined;
+    // Without rows, the fields that a partial description lacks would never get their columns, and those of CSV would be text.
+    const needsRows = source?.partial || (source?.untyped && names.some((name) => !describedColumn(source, name)));
+    if (!key || names.length === 0 || (rows.length === 0 && needsRows)) return undefined;
     const missing = key.find((name) => !names.includes(name));
     if (missing !== undefined)
       throw errors.INVALID_CONFIG(

@@ -117,10 +117,8 @@ export class TableCreator {
       admitted.push(group);
       for (const name of group.fields) if (this.fields.isDescribed(name) || added.includes(name)) fields.add(name);
     }
-    const untypedFields = batch ? [] : this.fields.untypedFields;
-    if (untypedFields.length > 0 && !this.fields.isHeaderEnough) return [];
-    this.fields.addDescribed(names, untypedFields);
-    for (const name of untypedFields) fields.add(name);
+    // Without rows, a column would have to be text, which would then keep the numbers of every later load as text.
+    if (!batch && this.fields.untypedFields.length > 0) return [];
     this.fields.sample(batch, admitted, fields);
     const columns = this.inOrder(fields).map((name) => {
       const column = this.fields.columnOf(name, dialect);

@@ -75,11 +75,6 @@ export class TableFields {
     return addsColumns && isOpenEnded(context);
   }
 
-  /** Without rows, a header defines a table of strings, unless rows may follow. The type of a computed field stays unknown. */
-  get isHeaderEnough(): boolean {
-    return this.source?.untyped === true && !this.waitsForValues;
-  }
-
   /** Groups the messages by the fields that need a column. See `waitsForValues`. */
   group(batch: MessageBatch, existing?: ColumnMap): RecordGroup[] {
     if (!this.waitsForValues) return groupByFields(batch);

@@ -22,7 +22,7 @@ export interface SchemaState {
 
 export interface SchemaSetup {
   readonly config: SqlxConfig;
-  readonly context: Pick<OpenContext, "tables" | "drain" | "log" | "routeInput">;
+  readonly context: Pick<OpenContext, "tables" | "drain" | "log" | "routeInput" | "session">;
   /** See `isOneTimeCopy`. */
   readonly isOneTime?: boolean;
   readonly database: SqlDatabase;

@@ -1,5 +1,6 @@
 import { errors as commonErrors, type MessageBatch, Mutex } from "@mqb/sdk";
 import { CHANGE_METADATA, type TableDescription } from "@mqb/sdk/tables";
+import { logNoTable } from "@mqb/sdk/unstable";
 import type { TableInfo } from "../../contract/table.ts";
 import { changeMetadata, copyLinesOf } from "../../copy-pipe.ts";
 import { errors } from "../../errors.ts";
@@ -97,6 +98,7 @@ export class TableSchema {
       if (this.fields.source && managed?.isDescribed && !managed.isNew) this.state.writes ??= "columns";
       else await this.createOrInspect(batch);
       this.isPrepared = this.state.writes !== undefined;
+      if (!this.isPrepared && !batch && this.fields.source?.untyped) logNoTable(this.setup.context, this.setup.target);
       return this.isPrepared ? "prepared" : "absent";
     });
   }
