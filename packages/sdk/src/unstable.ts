@@ -130,6 +130,16 @@ export { ChangeStep, type RowStep } from "./tables/changes/change-step.ts";
 
 // Tables: inferring their types, creating them and copying them again.
 export { type CellMisfit, cellTypesOf, describeMisfit, warnOfMisfit } from "./tables/inference/cell-misfits.ts";
+export {
+  type CellUses,
+  declareFieldUses,
+  declareTypedCells,
+  readCellUses,
+  type StoredKind,
+  type StoredKinds,
+  storedKindOf,
+} from "./tables/inference/cell-uses.ts";
+export { type CellProblem, type EarlierFiles, LocalCells } from "./tables/inference/local-cells.ts";
 export { isOpenEnded } from "./tables/inference/prefix.ts";
 export { prevailingType } from "./tables/inference/stored-type.ts";
 export { creationLog, logNoTable } from "./tables/sink/creation-log.ts";

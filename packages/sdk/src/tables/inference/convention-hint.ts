@@ -1,3 +1,4 @@
+import { distinctReadings, readLocalValue } from "../values/local-values.ts";
 import { readUnixTime, unixTimeUnit } from "../values/unix-time.ts";
 
 /**
@@ -5,26 +6,28 @@ import { readUnixTime, unixTimeUnit } from "../values/unix-time.ts";
  * @param field The name of the cell's column in the file.
  */
 export function conventionHint(field: string, cell: string, column: "number" | "time"): string | undefined {
-  const add = (...options: string[]): string =>
-    `add ${options.map((one) => `?csv.${one}`).join(" or ")} to the CSV source`;
   const text = cell.trim();
-  if (/^(?:null|\\N|n\/?a|#N\/A|none|nil|-)$/i.test(text)) return `if it means null, ${add(`null_values=${text}`)}`;
-  if (column === "number") {
-    if (/^-?\d{1,3},\d{3}$/.test(text)) return add("decimal=, (1,234 is 1.234)", "thousands=, (it is 1234)");
-    if (/^-?\d+,\d+$/.test(text)) return add("decimal=,");
-    const group = /^-?\d{1,3}(?:([.,' \u00a0\u202f])\d{3})+([.,]\d+)?$/.exec(text);
-    if (!group || /^-?\d+\.\d+$/.test(text)) return undefined;
-    const thousands = /\s/.test(group[1]!) ? "space" : group[1];
-    return add(`${group[2]?.startsWith(",") ? "decimal=,&csv." : ""}thousands=${thousands}`);
-  }
-  const unit = likelyUnit(text);
-  if (unit) return `if it is a Unix time, ${add(`epoch.${field}=${unit}`)}`;
-  const [, first, mark, second, year] = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)\b/.exec(text) ?? [];
-  if (year === undefined) return undefined;
-  const orders = [...(Number(second) > 12 ? [] : [["DD", "MM"]]), ...(Number(first) > 12 ? [] : [["MM", "DD"]])];
-  return orders.length > 0
-    ? add(...orders.map((order) => `date_format=${[...order, "Y".repeat(year.length)].join(mark)}`))
-    : undefined;
+  if (isNullMarker(text)) return `if it means null, ${addOptions([`csv.null_values=${text}`])}`;
+
+  const unit = column === "time" && likelyUnit(text);
+  if (unit) return `if it is a Unix time, ${addOptions([`csv.epoch.${field}=${unit}`])}`;
+
+  const local = readLocalValue(text);
+  if (local?.kind !== column) return undefined;
+  const readings = distinctReadings(local);
+  // Databases read a date that starts with its year.
+  const isPlain = column === "time" ? /^\d{4}/.test(text) : readings.some(({ value }) => value === text);
+  return isPlain ? undefined : addOptions(readings.map(({ options }) => options));
+}
+
+/** Whether exports use this text for a missing value. */
+export function isNullMarker(text: string): boolean {
+  return /^(?:null|\\N|n\/?a|#N\/A|none|nil|-)$/i.test(text);
+}
+
+/** The remedy that offers these alternatives. */
+export function addOptions(alternatives: readonly string[]): string {
+  return `add ${alternatives.map((options) => `?${options}`).join(" or ")} to the CSV source`;
 }
 
 /**
