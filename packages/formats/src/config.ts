@@ -92,14 +92,13 @@ export const csvConfig = z
     }),
     decimal: z.enum([",", "."]).nullish().meta({
       description:
-        "The decimal separator of the numbers that a source reads. With `,`, the cells `1234,56` and `1.234,56` both become `1234.56`.",
-      default: ".",
+        "The decimal separator of the numbers that a source reads. With `,`, the cells `1234,56` and `1.234,56` both become `1234.56`. Without this option and `thousands`, the first rows decide for a target with types, and other targets get the cells as written.",
     }),
     thousands: z.enum([".", ",", "'", "space"]).nullish().meta({
       description: 'The thousands separator, which a source removes from numbers. `.` implies `decimal: ","`.',
     }),
     date_format: sourceText(
-      "The format of the dates that a source converts to ISO 8601. With `DD.MM.YYYY`, `31.01.2026` becomes `2026-01-31`. A time of day may follow the date. It takes the formats of `parseDate`, such as `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`.",
+      "The format of the dates that a source converts to ISO 8601. With `DD.MM.YYYY`, `31.01.2026` becomes `2026-01-31`. A time of day may follow the date. It takes the formats of `parseDate`, such as `DD`, `MM`, `MMM` (Jan), `YYYY` and `YY` (1969 to 2068), or `%d`, `%m`, `%b`, `%Y` and `%y`. Without it, the first rows decide for a target with types.",
       "DD.MM.YYYY",
     ),
     epoch: z

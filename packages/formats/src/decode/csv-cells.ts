@@ -1,14 +1,11 @@
 /** Rewrites CSV cells from local conventions to the forms that typed columns accept. The cells stay strings. */
-import { asBuffer } from "@mqb/core/plugin";
-import { fieldsFrom, GrowingBuffer, slabBatch } from "@mqb/core/unstable";
 import { compileDateReader, readUnixTime, type UnixTimeUnit } from "@mqb/sdk/tables";
 import { type CellOptions, textColumns } from "../cell-options.ts";
 import { formatErrors } from "../errors.ts";
 import type { DecodedBatch, DecoderOptions } from "./decoder.ts";
+import { mapCells } from "./map-cells.ts";
 
 const PLAIN_NUMBER = /^-?\d+(?:\.\d+)?$/;
-/** A member of a row as the CSV reader writes it. */
-const CELL = /("[^"\\]*(?:\\.[^"\\]*)*":)(?:null|"([^"\\]*(?:\\.[^"\\]*)*)")/g;
 
 /** A cell that has the shape of a convention, but no certain value. */
 interface Invalid {
@@ -29,7 +26,8 @@ function dates(format: string): Convention {
 }
 
 function numbers(decimal: string, thousands: CellOptions["thousands"]): Convention {
-  const group = thousands === "space" ? "[ \\u00a0\\u202f]" : `[${thousands ?? (decimal === "," ? "." : ",")}]`;
+  const group =
+    thousands === "space" ? "[ \\u00a0\\u202f]" : `[${thousands?.replace("'", "'’") ?? (decimal === "," ? "." : ",")}]`;
   const pattern = new RegExp(`^(-?(?:\\d+|[1-9]\\d{0,2}(?:${group}\\d{3})+))(?:[${decimal}](\\d+))?$`);
   return (cell) => {
     const [, whole, fraction] = pattern.exec(cell) ?? [];
@@ -72,29 +70,19 @@ export class CellConverter {
     this.nulls = new Set(cells.null_values?.split(",").map((text) => JSON.stringify(text).slice(1, -1)));
   }
 
-  /** With an `error`, `converted` has the rows before the invalid one. */
+  /**
+   * With an `error`, `converted` has the rows before the invalid one.
+   * @throws If an option names an unknown column.
+   */
   convert(decoded: DecodedBatch, names: readonly string[]): { converted: DecodedBatch; error: unknown } {
     // With only `csv.text`, the first batch has checked the names, and no cell changes.
     if (this.nulls.size === 0 && this.columns?.every(({ conventions }) => conventions.length === 0))
       return { converted: decoded, error: undefined };
 
-    const { batch, offsetAfter } = decoded;
-    const out = new GrowingBuffer(batch.byteLength);
-    const bounds = [0];
-    let error: unknown;
-    try {
-      this.columns ??= this.columnsOf(names);
-      for (let index = 0; index < batch.length; index++) {
-        out.put(Buffer.from(this.row(asBuffer(batch.payload(index)).toString(), () => offsetAfter(index))));
-        bounds.push(out.length);
-      }
-    } catch (cause) {
-      error = cause;
-    }
-    const edges = Uint32Array.from(bounds);
-    const slab = { bytes: out.bytes, starts: edges.subarray(0, -1), ends: edges.subarray(1) };
-    const offset = error && edges.length > 1 ? offsetAfter(edges.length - 2) : decoded.offset;
-    return { converted: { ...decoded, batch: slabBatch(slab, fieldsFrom(batch)), offset }, error };
+    const columns = (this.columns ??= this.columnsOf(names));
+    return mapCells(decoded, (index, bytes, start, end, row) =>
+      this.cell(columns[index]!, bytes.toString("utf8", start, end), () => decoded.offsetAfter(row)),
+    );
   }
 
   private columnsOf(names: readonly string[]): Column[] {
@@ -114,23 +102,20 @@ export class CellConverter {
     });
   }
 
-  private row(json: string, offset: () => number): string {
-    let index = 0;
-    return json.replace(CELL, (member, key: string, cell: string | undefined) => {
-      const column = this.columns![index++]!;
-      if (cell !== undefined && this.nulls.has(cell)) return `${key}null`;
-      if (!cell) return member;
-      let result: ReturnType<Convention>;
-      for (const convention of column.conventions) result ??= convention(cell.trim());
-      if (typeof result === "object") {
-        const hint = `${result.hint}; csv.text=${column.name} keeps the column as written`;
-        const { source } = this.options;
-        throw formatErrors.INVALID_CELL({ source, offset: offset(), column: column.name, reason: result.reason, hint });
-      }
-      if (result === cell.trim() || (result === undefined && PLAIN_NUMBER.test(cell))) return member;
-      this.note(column, result === undefined ? "hasText" : "isConverted");
-      return result === undefined ? member : `${key}"${result}"`;
-    });
+  private cell(column: Column, cell: string, offset: () => number): string | null | undefined {
+    if (this.nulls.has(cell)) return null;
+    if (cell === "") return undefined;
+
+    let result: ReturnType<Convention>;
+    for (const convention of column.conventions) result ??= convention(cell.trim());
+    if (typeof result === "object") {
+      const hint = `${result.hint}; csv.text=${column.name} keeps the column as written`;
+      const { source } = this.options;
+      throw formatErrors.INVALID_CELL({ source, offset: offset(), column: column.name, reason: result.reason, hint });
+    }
+    if (result === cell.trim() || (result === undefined && PLAIN_NUMBER.test(cell))) return undefined;
+    this.note(column, result === undefined ? "hasText" : "isConverted");
+    return result;
   }
 
   private note(column: Column, fact: "hasText" | "isConverted"): void {
