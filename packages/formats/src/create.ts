@@ -4,6 +4,7 @@ import { EnvelopeDecoder } from "./decode/envelopes.ts";
 import { JsonArrayDecoder } from "./decode/json-array.ts";
 import { JsonLinesDecoder } from "./decode/json-lines.ts";
 import { RawDecoder } from "./decode/lines.ts";
+import { LocalCsvDecoder } from "./decode/local-csv.ts";
 import { MultilineDecoder } from "./decode/multiline.ts";
 import { WithoutMark } from "./decode/without-mark.ts";
 import type { RecordEncoder } from "./encode/encoder.ts";
@@ -15,7 +16,7 @@ import type { RecordFormat } from "./format.ts";
 /** Creates a decoder for one stream. */
 export function createDecoder(options: DecoderOptions): RecordDecoder {
   const { format, offset } = options;
-  if (format === "csv") return new CsvDecoder(options);
+  if (format === "csv") return options.local ? new LocalCsvDecoder(options, options.local) : new CsvDecoder(options);
   return offset > 0
     ? decoderOf(options, false)
     : new WithoutMark((start) => decoderOf({ ...options, offset: start }, true));

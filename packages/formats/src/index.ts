@@ -25,6 +25,7 @@ export type { DecodedBatch, DecoderOptions, RaggedReport, RecordDecoder, Stamp }
 export type { CsvLayout } from "./decode/layout/find-layout.ts";
 export { CsvHead } from "./decode/layout/head.ts";
 export { recordCount, recordsBefore } from "./decode/skipping.ts";
+export { CONVENTION_SAMPLE_BYTES } from "./decode/local-csv.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
 export { endsWithinQuotes, parseHeader } from "./encode/csv-append.ts";

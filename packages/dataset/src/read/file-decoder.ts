@@ -21,6 +21,7 @@ import { datasetErrors } from "../errors.ts";
 import { checkHead, decoderOptions, openDecoder, reportOversize } from "./diagnostics.ts";
 import { download } from "./download.ts";
 import type { DataFile } from "./listing.ts";
+import { type LocalCsvContext, localCsvOptions } from "./local-csv.ts";
 import { optionsOfFile, type ReadOptions, type RecordSettings, settingsOf } from "./options.ts";
 import { createStamp, withOrigin } from "./origin.ts";
 import { unpack } from "./unpack.ts";
@@ -50,7 +51,7 @@ export interface Records {
   readonly release?: (() => void) | undefined;
 }
 
-export type DecoderContext = Pick<OpenContext, "log" | "session" | "accounting" | "positions" | "service" | "baseDir">;
+export type DecoderContext = LocalCsvContext & Pick<OpenContext, "accounting" | "positions" | "service" | "baseDir">;
 
 /** The description of a CSV file with this header. Only the columns of `csv.text` have a type. */
 export function describeCsv(header: readonly string[] = [], csv?: ReadOptions["csv"]): TableDescription {
@@ -203,7 +204,8 @@ export class FileDecoder {
       if (!decoder) {
         if (hasEnvelopes(this.options, path, chunk)) options = { ...options, format: "normal" };
         const settings = settingsOf(options, this.cipher);
-        decoder = openDecoder({ ...decoderOptions({ ...options, path }, settings, this.context), offset: 0 });
+        const decoding = decoderOptions({ ...options, path }, settings, this.context);
+        decoder = openDecoder({ ...decoding, ...(await localCsvOptions(decoding, this.context)), offset: 0 });
       }
       decoder.feed(chunk);
       for (let records = take(); records; records = take()) yield records;

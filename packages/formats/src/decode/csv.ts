@@ -25,6 +25,11 @@ export class CsvDecoder implements RecordDecoder {
     else this.head = new CsvHead(options);
   }
 
+  /** The names that the rows have, once the layout is known. */
+  get columns(): readonly string[] | undefined {
+    return this.rows?.columns;
+  }
+
   get offset(): number {
     return this.rows?.offset ?? 0;
   }

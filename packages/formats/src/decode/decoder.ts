@@ -1,5 +1,6 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { OversizeRecord } from "@mqb/kernel";
+import type { CellUses, EarlierFiles } from "@mqb/sdk/unstable";
 import type { CsvSettings } from "../csv-dialect.ts";
 import type { NonEnvelopeReason } from "../envelope/parse.ts";
 import type { RecordFormat } from "../format.ts";
@@ -53,6 +54,8 @@ export interface DecoderOptions {
   readonly format: RecordFormat;
   readonly delimiter: Uint8Array;
   readonly csv: CsvSettings;
+  /** For `csv`: converts local numbers and dates. */
+  readonly local?: LocalCsvOptions;
   /** For `raw`: matches the first line of a record. Other lines continue the record before them. */
   readonly recordStart?: RegExp | undefined;
   /** For `raw`: the stream is JSON Lines, and so must be UTF-8. */
@@ -81,6 +84,15 @@ export interface DecoderOptions {
   readonly onNullText?: (text: string) => void;
   /** With `csv.backslash_null`: called once if the input has such a cell, which other writers mean as text. */
   readonly onBackslashNull?: () => void;
+}
+
+export interface LocalCsvOptions {
+  readonly uses: CellUses;
+  readonly earlier: EarlierFiles;
+  /** The first bytes of the file in UTF-8, if decoding starts at a later offset. */
+  readonly head?: Buffer | undefined;
+  /** Called with a sentence if a column has local spellings. */
+  readonly onChosen: (summary: string) => void;
 }
 
 export interface RaggedReport {

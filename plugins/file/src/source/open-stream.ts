@@ -3,6 +3,7 @@ import {
   createStamp,
   decoderOptions,
   describeCsv,
+  localCsvOptions,
   openDecoder,
   reportOversize,
   withOrigin,
@@ -69,7 +70,8 @@ class StreamRecords implements RecordSource {
     const { compression, cipher } = settings.packing;
     const stored = compression || cipher ? stream : new SniffedInput(stream, config.path, settings);
     const bytes = unpacker ? new DecompressedInput(stored, unpacker, 0) : stored;
-    const decoder = openDecoder({ ...decoderOptions(config, settings, context), offset: 0 });
+    const decoding = decoderOptions(config, settings, context);
+    const decoder = openDecoder({ ...decoding, ...(await localCsvOptions(decoding, context)), offset: 0 });
     return new StreamRecords(stream, bytes, decoder, config, context);
   }
 

@@ -3,10 +3,13 @@ import {
   decoderOptions,
   type FileDecoderOptions,
   hasEnvelopes,
+  type LocalCsvContext,
+  localCsvOptions,
   openDecoder,
   settingsOf,
 } from "@mqb/dataset";
 import {
+  CONVENTION_SAMPLE_BYTES,
   type CsvLayout,
   type DecodedBatch,
   type DecoderOptions,
@@ -17,7 +20,6 @@ import {
   SNIFF_BYTES,
   type Stamp,
 } from "@mqb/formats";
-import type { OpenContext } from "@mqb/sdk";
 import { MAX_HEADER_BYTES } from "../../config.ts";
 import { fileErrors } from "../../errors.ts";
 import { readAt } from "../../fs-calls.ts";
@@ -37,7 +39,7 @@ const SKIP_RECORDS = 4096;
 const CARRIAGE_RETURN = 13;
 
 export interface ReaderOptions {
-  readonly context: Pick<OpenContext, "log" | "session">;
+  readonly context: LocalCsvContext;
   readonly pool: ChunkPool;
   /** The number of bytes that a checksum covers at most. */
   readonly checksumLimit: number;
@@ -75,7 +77,9 @@ export class TextReader implements FileReader {
 
     if (config.format === "csv" && file.delivered.offset > 0) await findLayoutAgain(file, decoding);
     const { offset } = file.delivered;
-    const decoder = openFileDecoder(file, { ...decoding, offset, layout: offset > 0 ? file.layout : undefined });
+    const local = await localCsvOptions(decoding, options.context, offset > 0 ? () => readSample(file) : undefined);
+    const layout = offset > 0 ? file.layout : undefined;
+    const decoder = openFileDecoder(file, { ...decoding, ...local, offset, layout });
 
     const unpacker = await openUnpacker(settings.packing, file.label);
     const stored = await file.input.readFrom(unpacker ? 0 : offset - file.shift, options.pool);
@@ -284,4 +288,11 @@ async function readLayout(file: FollowedFile, options: FileDecoderOptions): Prom
   const layout = decoder.layout ?? inspect();
   if (layout && layout.start.offset < MAX_HEADER_BYTES) return layout;
   throw fileErrors.NOT_READABLE({ path: file.label, reason: "its CSV header does not end within the first MiB" });
+}
+
+/** Reads the start of a CSV file as UTF-8, so that a continued file keeps its conventions for numbers and dates. */
+async function readSample({ bytes, format }: FollowedFile): Promise<Buffer> {
+  const { csv, packing } = format.settings;
+  const head = await readHead(bytes, CONVENTION_SAMPLE_BYTES);
+  return csv.encoding && !packing.encoding ? Buffer.from(new TextDecoder(csv.encoding).decode(head)) : head;
 }
