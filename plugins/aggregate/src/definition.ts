@@ -13,7 +13,7 @@ import {
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
 import { withComputedFields } from "@mqb/sdk/tables";
-import { expressionsOf } from "@mqb/sdk/unstable";
+import { declareFieldUses, expressionsOf } from "@mqb/sdk/unstable";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
@@ -95,6 +95,9 @@ async function open(settings: AggregateSettings, context: OpenContext, stopsAtIn
     throw error;
   };
   const { entries, paths, timeSlot } = compileEntries(settings, context.clock, rethrow, () => expressionsOf(context));
+  // An expression does not tell which fields it reads.
+  const hasExpression = [settings, ...(settings.entries ?? [])].some(({ expression }) => expression != null);
+  declareFieldUses(context, { reads: [{ paths: hasExpression ? [[]] : paths.list }] });
   const aggregator = new Aggregator(entries, new FieldReader(paths), {
     onError,
     stopsAtInvalid,

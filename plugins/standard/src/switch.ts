@@ -17,6 +17,7 @@ import {
 } from "@mqb/sdk";
 import {
   type ChildEndpoint,
+  declareFieldUses,
   type ExpressionCompiler,
   expressionsOf,
   type FieldReference,
@@ -165,6 +166,7 @@ async function open(settings: SwitchSettings, context: OpenContext): Promise<Swi
   );
   const destinations = new Map(children.map(({ path }, index) => [[path].flat().join("."), opened[index]!]));
   const watch = FieldWatch.of(TARGET, router.references, context);
+  declareFieldUses(context, { reads: router.references });
   return new SwitchPublisher({ router, destinations, clock, watch, stopsAtFailure });
 }
 

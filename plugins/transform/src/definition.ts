@@ -16,7 +16,7 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { decodeText, expressionsOf, FieldWatch } from "@mqb/sdk/unstable";
+import { declareFieldUses, decodeText, expressionsOf, FieldWatch } from "@mqb/sdk/unstable";
 import { ChangeTransform } from "./change-transform.ts";
 import { type TransformSettings, toJsonValue, transformSchema } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
@@ -103,6 +103,11 @@ async function open(
   const changes = new ChangeTransform(new RowTransformer(createStages()), keyCoercion(schema, settings), context);
   const transformer = new Transformer(new RowTransformer(stages), changes, on_error ?? "reject");
   changes.step.checkAtStartup();
+
+  // A schema can convert any field to a number.
+  const coerced = schema ? [{ paths: [[]], isNumeric: true }] : [];
+  const reads = [...(stages.expression?.evaluator.references ?? []), ...coerced];
+  declareFieldUses(context, { reads, renames: stages.mapping?.renames });
 
   const references = stages.mapping?.references ?? stages.expression?.evaluator.references;
   // In a route, a mapping states which fields are required.

@@ -35,6 +35,7 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA, readUnixTime, type TableDescription, type UnixTimeUnit } from "@mqb/sdk/tables";
 import {
+  declareFieldUses,
   expressionsOf,
   type FieldReference,
   FieldWatch,
@@ -202,6 +203,13 @@ function effects({ wrap, rename, set, compute, metadata }: EditSettings, context
 function watchFields(settings: EditSettings, context: OpenContext): FieldWatch {
   const references = referencesOf(settings, context);
   const hidden = hiddenColumnsOf(settings, context);
+  declareFieldUses(context, {
+    reads: Object.values(settings.compute).flatMap(
+      (source) => expressionsOf(context).evaluator(source, FIELD_EXPRESSION).references ?? [],
+    ),
+    texts: [...settings.hash, ...settings.mask].map((name) => String(parsePattern(name)[0])),
+    renames: settings.rename,
+  });
   return FieldWatch.of(onlyExpects(settings) ? "the target" : "edit", references, context, hidden);
 }
 

@@ -111,6 +111,11 @@ export class Mapping {
     );
   }
 
+  /** The first copy of each top-level input field. */
+  get renames(): Record<string, string> {
+    return Object.fromEntries(Array.from(this.copies, ([field, [first = field]]) => [field, first]));
+  }
+
   get references(): FieldReference[] {
     return this.rules.map((rule) => ({ name: rule.path, paths: [rule.steps], isOptional: rule.default !== undefined }));
   }

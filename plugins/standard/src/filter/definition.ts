@@ -16,7 +16,14 @@ import {
 } from "@mqb/sdk";
 import { selectionTokens } from "@mqb/sdk/commands";
 import { outputUpserts } from "@mqb/sdk/tables";
-import { expressionsOf, FieldWatch, lenientField, type Predicate, withShorthand } from "@mqb/sdk/unstable";
+import {
+  declareFieldUses,
+  expressionsOf,
+  FieldWatch,
+  lenientField,
+  type Predicate,
+  withShorthand,
+} from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { errors } from "../errors.ts";
 import { ChangeFilter } from "./changes.ts";
@@ -132,6 +139,7 @@ class MessageFilter implements Stage {
   constructor(settings: FilterSettings, context: MiddlewareContext<unknown>) {
     this.predicate = expressionsOf(context).predicate(settings.expression, settings);
     this.watch = FieldWatch.of("the filter", this.predicate.references ?? [], context);
+    declareFieldUses(context, { reads: this.predicate.references });
     this.settings = settings;
     this.changes = changeFilterOf(settings, this.predicate, context);
     this.context = context;
