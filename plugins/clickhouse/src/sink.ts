@@ -33,7 +33,7 @@ import {
   stringRuleOf,
   type TableDescription,
 } from "@mqb/sdk/tables";
-import { changeErrors, logNoTable, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
+import { changeErrors, declareTypedCells, logNoTable, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
 import { loadEngine } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
@@ -43,6 +43,7 @@ import { classify, insertError, stopAtFirst } from "./errors.ts";
 import { openLoad } from "./load.ts";
 import { isText, parseRow, writeRow } from "./row.ts";
 import { rejectStoredKeys } from "./stored-keys.ts";
+import { storedKinds } from "./stored-kinds.ts";
 import { type Column, loadTable, type Table, validateRow } from "./table.ts";
 import { layoutOf, type Sample, TableSchema } from "./table-schema.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
@@ -92,6 +93,8 @@ async function openWriter(context: ConnectorContext<Config, Client>, exists = fa
   const { constant } = writer.destination;
   if (constant !== undefined && exists) await writer.schema?.readOwnership(constant, context.signal);
   if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
+  if (!context.config.columns)
+    declareTypedCells(context, async () => (constant === undefined ? undefined : await storedKinds(context, constant)));
   if (constant !== undefined && !context.config.load_mode) {
     declareEmptiness(context, context.target, () => lacksRows(context, constant));
     declareUpserts(context, () => replacesRows(context, constant));

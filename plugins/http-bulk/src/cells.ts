@@ -11,7 +11,7 @@ import {
   toRfc3339,
   valueFitsInferred,
 } from "@mqb/sdk/tables";
-import { cellTypesOf, describeMisfit, warnOfMisfit } from "@mqb/sdk/unstable";
+import { cellTypesOf, declareTypedCells, describeMisfit, storedKindOf, warnOfMisfit } from "@mqb/sdk/unstable";
 import type { Api, Product } from "./api.ts";
 import { readCellTarget } from "./cell-target.ts";
 import type { At } from "./change.ts";
@@ -37,6 +37,13 @@ export class Cells {
     this.product = product;
     this.context = context;
     this.indexOf = indexOf;
+
+    const { template } = product.index;
+    declareTypedCells(context, async () => {
+      if (hasTokens(template)) return undefined;
+      const { storedType } = await readCellTarget(context, indexOf(batchOf([]), 0), new Map(), context.signal);
+      return (field) => storedKindOf(storedType(field));
+    });
   }
 
   /**

@@ -20,7 +20,7 @@ import {
   TOMBSTONE_REMEDY,
   withoutRowKey,
 } from "@mqb/sdk/tables";
-import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
+import { cellTypesOf, declareTypedCells, storedKindOf, warnOfMisfit } from "@mqb/sdk/unstable";
 import { BSON, type Db, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, prefersRowKey, upsertsRows } from "./config.ts";
@@ -114,6 +114,17 @@ export class WriteBuilder {
     if (hasTokens(field)) this.idTemplate = new Template(field, { clock, env: process.env, counter: { next: 0 } });
     const template = this.idTemplate ? field : `\${payload:${field}}`;
     this.idPlacement = new Placement({ option: "id_field", template, unique: true, within: name }, context);
+  }
+
+  /** Call it when the sink opens, so that a CSV source converts local numbers and dates. */
+  declareCells(db: Db): void {
+    if (!this.cells || this.format !== "raw") return;
+
+    const { constant } = this.destination;
+    declareTypedCells(this.context, async () => {
+      const target = constant === undefined ? undefined : await this.inspect(db, constant);
+      return (field) => storedKindOf(target?.storedType(field));
+    });
   }
 
   /** Call it for a batch of CSV rows before `build`. */

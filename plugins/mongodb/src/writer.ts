@@ -90,6 +90,7 @@ export class CollectionWriter implements Writer<Entry> {
     const writer = new CollectionWriter(context);
     const { constant } = writer.builder.destination;
     if (constant !== undefined) await writer.prepare(constant);
+    writer.builder.declareCells(writer.db);
     return writer;
   }
 

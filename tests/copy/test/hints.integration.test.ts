@@ -17,10 +17,10 @@ it("names split for an array of rows", async () => {
 it("leads from each local convention to its option", async () => {
   const { dir, run, succeed } = await createShell({ PG: pg.url });
   await pg.run("CREATE TABLE invoices (day date, total numeric(9,2), at timestamptz, n integer)");
-  const rows = ["03.04.2024;1;;", "2024-04-03;1.234,56;;", "2024-04-03;2;1712100000123;", "2024-04-03;3;;NULL"];
+  const rows = ["03.04.2024;1;;", "2024-04-03;1,234;;", "2024-04-03;2;1712100000123;", "2024-04-03;3;;NULL"];
   const hints = [
     "?csv.date_format=DD.MM.YYYY or ?csv.date_format=MM.DD.YYYY",
-    "?csv.decimal=,&csv.thousands=.",
+    "?csv.thousands=, or ?csv.decimal=,",
     "?csv.epoch.at=ms",
     "?csv.null_values=NULL",
   ];
@@ -31,9 +31,7 @@ it("leads from each local convention to its option", async () => {
   expect(failures.map(({ stderr }) => stderr)).toEqual(hints.map((hint) => expect.stringContaining(hint)));
   await succeed(copy(`invoices*.csv?${hints.map((hint) => hint.slice(1).split(" ")[0]).join("&")}`));
   expect(await pg.run("SELECT 1 FROM invoices WHERE day = '2024-04-03' AND n IS NULL")).toHaveLength(4);
-  expect(await pg.run("SELECT 1 FROM invoices WHERE total = 1234.56 OR at = '2024-04-02 23:20:00.123Z'")).toHaveLength(
-    2,
-  );
+  expect(await pg.run("SELECT 1 FROM invoices WHERE total = 1234 OR at = '2024-04-02 23:20:00.123Z'")).toHaveLength(2);
 });
 
 it("reads the records of JSON files that wrap them, unless split does", async () => {

@@ -1,5 +1,6 @@
 /** The option `infer_types` of the `file` and `object_store` outputs. */
 import { writeJson } from "@mqb/json";
+import { parseDeclaration } from "@mqb/parquet";
 import {
   batchOf,
   type Diagnostic,
@@ -11,7 +12,7 @@ import {
   wrapPublisher,
 } from "@mqb/sdk";
 import { parseRowObject } from "@mqb/sdk/tables";
-import { cellTypesOf, warnOfMisfit } from "@mqb/sdk/unstable";
+import { cellTypesOf, declareTypedCells, type StoredKinds, warnOfMisfit } from "@mqb/sdk/unstable";
 import * as z from "zod";
 
 const TYPED_FORMATS = ["raw", "payload", "json_array", "parquet"];
@@ -26,6 +27,7 @@ export const inferTypesConfig = z.boolean().nullish().meta({
 interface InferOptions {
   readonly format: string;
   readonly infer_types?: boolean | null | undefined;
+  readonly schema?: Readonly<Record<string, unknown>> | null | undefined;
 }
 
 export function checkInferTypes({ format, infer_types: isSet }: InferOptions, side: Side): Diagnostic[] {
@@ -46,6 +48,8 @@ export function checkInferTypes({ format, infer_types: isSet }: InferOptions, si
 
 /** Converts the cells of each batch before `inner` writes it. `send` fails with a `config` error unless the input is CSV. */
 export function withInferredTypes(inner: Publisher, options: InferOptions, context: OpenContext): Publisher {
+  if (options.infer_types || options.schema) declareTypedCells(context, async () => declaredKinds(options));
+
   // Parquet converts its own columns.
   if (!options.infer_types || options.format === "parquet") return inner;
 
@@ -64,6 +68,17 @@ export function withInferredTypes(inner: Publisher, options: InferOptions, conte
     // The announced batch is not the one that is written.
     unsafePrepareSend() {},
   });
+}
+
+/** The kinds of the columns that the option `schema` of Parquet declares. */
+function declaredKinds({ schema, infer_types: infersTypes }: InferOptions): StoredKinds {
+  const declared = parseDeclaration(schema ?? {});
+  return (field) => {
+    const kind = declared.get(field)?.kind;
+    if (kind === undefined) return infersTypes ? undefined : "text";
+    if (kind === "date" || kind === "timestamp") return "time";
+    return kind === "integer" || kind === "float" || kind === "decimal" ? "number" : "text";
+  };
 }
 
 async function convertBatch(batch: MessageBatch, context: OpenContext): Promise<MessageBatch> {

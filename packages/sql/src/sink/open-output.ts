@@ -25,6 +25,7 @@ import { TableRegistry } from "./schema/registry.ts";
 import { SequenceReconciler } from "./sequences.ts";
 import { sequentialIfStopping } from "./sequential-publisher.ts";
 import { rejectShadowedTables } from "./shadowed-tables.ts";
+import { declareColumns } from "./stored-kinds.ts";
 import { bySourceTable, byTemplate, type Routing, tableValidator } from "./table-routing.ts";
 import { ChangeSink, TABLE_SINKS, type TableSink } from "./table-sink.ts";
 import { TableVersions } from "./table-versions.ts";
@@ -126,6 +127,7 @@ export async function openOutput(config: SqlxConfig, context: OpenContext): Prom
           lacksRows(shared.value, written, config, context),
         );
     }
+    declareColumns(shared.value, config, context);
     const isTarget = writesColumns(config) && !isTemplated(config);
     if (isTarget && positions && mode === "apply") {
       const forget = ({ written }: TableName): void => void states.delete(written);

@@ -15,6 +15,7 @@ import { parseStatement } from "../../statement/parse.ts";
 import { parseTableName } from "../../options/table-name.ts";
 import { reportingLockWaits } from "../lock-status.ts";
 import { openTable } from "../open-table.ts";
+import { declareColumns } from "../stored-kinds.ts";
 import type { TableSetup } from "../table-setup.ts";
 import type { TableLoad } from "./contract.ts";
 import { beginLoad } from "./table-load.ts";
@@ -36,6 +37,7 @@ export async function openLoad(config: SqlxConfig, context: OpenContext): Promis
   try {
     if (!config.auto_create_table && !(await shared.value.describe(table, context.signal)))
       throw errors.NO_TABLE({ target }, { hint: "create it first, or set auto_create_table: true" });
+    declareColumns(shared.value, config, context);
     const setup = { config, context, database: shared.value, dialect: driver.dialect, table, target, release };
     const load = await beginLoad({ ...setup, config: { ...config, add_columns: false } }, { mode: "replace" });
     const publisher = loadPublisher(load, {
