@@ -28,7 +28,7 @@ describe("common first steps", () => {
   });
 
   it.each([
-    ["csv.on_ragged", Buffer.from("id,name\n1,a,extra\n")],
+    ["csv.columns", Buffer.from("id,name\n1,a,extra\n")],
     ["csv.encoding", Buffer.from("id,name\n1,Müller\n", "latin1")],
   ])("copy fails at a CSV row that it cannot read exactly, and suggests %s", async (option, csv) => {
     writeFileSync(join(folder.path, "in.csv"), csv);

@@ -44,6 +44,12 @@ const NAMES: Readonly<Record<string, string>> = {
   pipe: "|",
 };
 
+/** The value of `csv.separator` for a byte. */
+export function separatorName(byte: number): string {
+  const character = String.fromCharCode(byte);
+  return Object.keys(NAMES).find((name) => NAMES[name] === character) ?? character;
+}
+
 /** Parses a character, a name, `0x..`, `\x..` or `\u00..`. Returns an error message if the value is invalid. */
 function parseByte(text: string): number | string {
   const named = NAMES[text] ?? text;

@@ -19,8 +19,6 @@ const RAGGED_HINTS = {
   layout: "check csv.separator, skip the lines above the header with csv.skip=N, or name every column with csv.columns",
   row: "correct the row, or read such rows with ?csv.on_ragged=warn, which drops extra fields",
 };
-const COMMA = 44;
-const TAB = 9;
 
 /** Every error that the record formats report. */
 export const formatErrors = defineErrors("MQB_FORMATS", {
@@ -101,43 +99,41 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     message: (p) => `csv.epoch or csv.text names "${p.column}", which is not a column of ${p.source}`,
     hint: (p) => `it has ${p.columns.join(", ")}`,
   }),
-  ONE_COLUMN: errorRow<{ source: string; separator: number; skip: number | "N" }>({
+  ONE_COLUMN: errorRow<{ source: string; separator: string; skip: number | "N" }>({
     kind: "permanent",
-    message: (p) =>
-      `${p.source}: the first line is one column, but later lines are separated by ${separatorName(p.separator)}`,
+    message: (p) => `${p.source}: the first line is one column, but later lines have the separator ${p.separator}`,
     hint: (p) =>
-      `skip a title with ?csv.skip=${p.skip}, or read one column with ?csv.separator=${p.separator === COMMA ? ";" : ","}`,
+      `skip a title with csv.skip=${p.skip}, or read one column with csv.separator=${p.separator === "comma" ? "pipe" : "comma"}`,
   }),
-  OTHER_SEPARATOR: errorRow<{ source: string; separator: number }>({
+  OTHER_SEPARATOR: errorRow<{ source: string; separator: string }>({
     kind: "permanent",
-    message: (p) =>
-      `${p.source} would be read as one column, but its lines are separated by ${separatorName(p.separator)}`,
-    hint: (p) => `set ${separatorOption(p.separator)}, or csv.header=true if it has one column`,
+    message: (p) => `${p.source} would be read as one column, but its lines have the separator ${p.separator}`,
+    hint: (p) => `set csv.separator=${p.separator}, or csv.header=true if it has one column`,
   }),
-  TWO_SEPARATORS: errorRow<{ source: string; separators: readonly number[] }>({
+  TWO_SEPARATORS: errorRow<{ source: string; first: string; second: string }>({
     kind: "permanent",
-    message: (p) => `${p.source}: the separator may be ${p.separators?.map(separatorName).join(" or ")}`,
-    hint: (p) => `set ${p.separators?.map(separatorOption).join(" or ")}`,
+    message: (p) => `${p.source}: the separator may be ${p.first} or ${p.second}, because both split the rows alike`,
+    hint: (p) => `set csv.separator=${p.first} or csv.separator=${p.second}`,
   }),
-  TITLE: errorRow<{ source: string; line: number }>({
+  TITLE: errorRow<{ source: string; line: number; skip: number }>({
     kind: "permanent",
     message: (p) => `${p.source} starts with a title or an empty row, and its header seems to be line ${p.line}`,
-    hint: (p) => `set csv.skip=${p.line - 1}, or csv.header=true if the first line is the header`,
+    hint: (p) => `set csv.skip=${p.skip}, or csv.header=true if the first line is the header`,
   }),
-  NOT_A_HEADER: errorRow<{ source: string; line: number; reason: string; header: number | undefined }>({
+  NOT_A_HEADER: errorRow<{ source: string; line: number; reason: string; skip: number | undefined }>({
     kind: "permanent",
     message: (p) => `${p.source}: line ${p.line} does not look like the header, because it ${p.reason}`,
     hint: (p) =>
-      p.header === undefined
+      p.skip === undefined
         ? "skip the lines above the header with csv.skip=N, set csv.header=false if there is none, or csv.header=true if this is it"
-        : `if the header is line ${p.header}, set csv.skip=${p.header - 1}`,
+        : `a later line looks like one; to start there, set csv.skip=${p.skip}`,
   }),
-  NO_HEADER: errorRow<{ source: string; line: number; hasTitle: boolean }>({
+  NO_HEADER: errorRow<{ source: string; line: number; skip: number }>({
     kind: "permanent",
     message: (p) => `${p.source}: line ${p.line} looks like a record, not like a header`,
     hint: (p) =>
-      p.hasTitle
-        ? `set csv.skip=${p.line - 1}&csv.header=false if there is no header, or csv.skip=0&csv.header=true if the first line is one`
+      p.skip > 0
+        ? `set csv.skip=${p.skip}&csv.header=false if there is no header, or csv.skip=0&csv.header=true if the first line is one`
         : "set csv.header=false and name the columns with csv.columns, or set csv.header=true if it is the header",
   }),
   NOT_A_RECORD: errorRow<{ source: string; where: string; what: string; skip: number }>({
@@ -273,15 +269,6 @@ export function toFormatError(error: unknown, source: string): unknown {
     case "record_too_long":
       return formatErrors.RECORD_TOO_LONG({ source, offset, limit });
   }
-}
-
-export function separatorName(byte: number): string {
-  return byte === TAB ? "a tab" : `"${String.fromCharCode(byte)}"`;
-}
-
-function separatorOption(byte: number): string {
-  const name = { ",": "comma", ";": "semicolon", "\t": "tab", "|": "pipe" }[String.fromCharCode(byte)];
-  return `csv.separator=${name}`;
 }
 
 /** The first few names. */

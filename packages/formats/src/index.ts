@@ -24,8 +24,8 @@ export { type CsvSettings, checkCsv, csvSettings, kernelDialect, otherEncoding }
 export type { DecodedBatch, DecoderOptions, RaggedReport, RecordDecoder, Stamp } from "./decode/decoder.ts";
 export type { CsvLayout } from "./decode/layout/find-layout.ts";
 export { CsvHead } from "./decode/layout/head.ts";
-export { recordCount, recordsBefore } from "./decode/skipping.ts";
 export { CONVENTION_SAMPLE_BYTES } from "./decode/local-csv.ts";
+export { recordCount, recordsBefore } from "./decode/skipping.ts";
 export { describeDelimiter, parseDelimiter } from "./delimiter.ts";
 export { CsvEncoder, type CsvEncoderOptions, type CsvTarget, type EncodedRows } from "./encode/csv.ts";
 export { endsWithinQuotes, parseHeader } from "./encode/csv-append.ts";

@@ -53,7 +53,12 @@ describe("CSV rows", () => {
     const reader = decoder({ format: "csv" });
     reader.feed(Buffer.from("a,b\n1,2\n3,4\n5,6,7\n8,9\n"));
     expect(reader.take(10)!.batch.length).toBe(2);
-    expect(() => reader.take(10)).toThrow("in.dat, byte 12 (line 4): the row has 3 fields, the header 2");
+    expect(() => reader.take(10)).toThrow(
+      expect.objectContaining({
+        message: "in.dat, byte 12 (line 4): the row has 3 fields, the header 2",
+        hint: expect.stringContaining("csv.on_ragged=warn"),
+      }),
+    );
   });
 
   it("with an unclosed quote fail with its location", () => {

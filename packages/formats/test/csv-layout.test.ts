@@ -72,9 +72,9 @@ describe("the short form", () => {
     ["2026-01-31,Ada\n2026-02-01,Tom\n", /line 1 looks like a record/, { header: true }, 1],
     ["ada@example.com\ntom@example.com\n", /line 1 looks like a record/, { header: true }, 1],
     ["id,,\n1,a,b\n", /line 2 looks like a record.*csv\.skip=0&csv\.header=true/, { skip: 0, header: true }, 1],
-    ["a;b,c\n1;2,3\n", /may be "," or ";".*csv\.separator=semicolon/, { separator: "semicolon" }, 1],
-    ["tags\na;b\nc;d\n", /one column.*csv\.skip=1.*csv\.separator=,/, { separator: "," }, 2],
-    ["name\nBerg, Ada\nReed, Tom\n", /one column.*csv\.separator=;/, { separator: ";" }, 2],
+    ["a;b,c\n1;2,3\n", /may be comma or semicolon.*csv\.separator=semicolon/, { separator: "semicolon" }, 1],
+    ["tags\na;b\nc;d\n", /one column.*csv\.skip=1.*csv\.separator=comma/, { separator: "," }, 2],
+    ["name\nBerg, Ada\nReed, Tom\n", /one column.*csv\.separator=pipe/, { separator: "pipe" }, 2],
     ["By,Ada\nid,name,n\n1,a,2\n2,b,3\n", /line 1 does not look like the header.*csv\.skip=1/, { skip: 1 }, 2],
     ["Who,,What\nid,name,n\n1,a,2\n", /no name for 1 column.*csv\.skip=1/, { skip: 1 }, 1],
     ["id,weight\n,kg\n1,5\n2,6\n", /line 2 looks like a row of units.*csv\.skip=0/, { skip: 0 }, 3],
@@ -96,7 +96,7 @@ describe("the short form", () => {
     const listeners = { onLayout: (text: string) => reports.push(text), onEmptyRows: (n: number) => reports.push(n) };
     decodeAll("Stock;;\n;;\nid; n;\n1; 2;\n;;\n;;\n", { format: "csv", csv: SHORT_FORM, ...listeners });
     expect(reports).toEqual([
-      'skipped 2 line(s) above the header, with the title "Stock"; the separator is ";"; ' +
+      'skipped 2 line(s) above the header, with the title "Stock"; the separator is semicolon; ' +
         "spaces next to the separators are skipped; the separators at the end of each line are skipped",
       2,
     ]);

@@ -84,16 +84,14 @@ describe("a source with delete: true", () => {
     }
   });
 
-  it("removes nothing and warns once if the header is too long", async () => {
+  it("keeps a header of more than one MiB", async () => {
     await using workspace = await Workspace.create();
-    const content = `${"a".repeat(1024 * 1024)},b\n1,2\n3,4\n`;
-    await workspace.dir.write("q.csv", content);
-    const context = workspace.context({ drain: {} });
-    const source = await workspace.source({ ...config, path: "q.csv", format: "csv" }, context);
+    const header = `${"a".repeat(1024 * 1024)},b\n`;
+    await workspace.dir.write("q.csv", `${header}1,2\n3,4\n`);
+    const source = await workspace.source({ ...config, path: "q.csv", format: "csv" });
     expect([...(await source.take(1)), ...(await source.take(1))]).toHaveLength(2);
     await source.close();
-    expect(await workspace.dir.read("q.csv")).toBe(content);
-    expect(context.log.entries.filter(({ message }) => message.includes("no records are removed"))).toHaveLength(1);
+    expect(await workspace.dir.read("q.csv")).toBe(header);
   });
 
   it.runIf(process.getuid?.() === 0)("keeps mode and owner of the file", async () => {

@@ -50,8 +50,8 @@ import {
   writeAll,
 } from "../fs-calls.ts";
 import { lockOutput } from "../paths.ts";
-import { SharedSync, SyncPolicy } from "../sink/sync.ts";
 import { isStdout } from "../sink/stream-publisher.ts";
+import { SharedSync, SyncPolicy } from "../sink/sync.ts";
 import { journalOf, openParquetFile } from "./source.ts";
 
 const JOURNAL_FORMAT = new StoredFormat(1);

@@ -5,7 +5,7 @@ import { type DataFile, DatasetReader, optionsOfFile } from "@mqb/dataset";
 import { formatExtension } from "@mqb/formats";
 import { type Consumer, cursorSource, type OpenContext, sessionKey } from "@mqb/sdk";
 import { acquireClient } from "@mqb/sdk/unstable";
-import { deletes, type FileConfig, modeOf, mayNameFileSet, pathOf } from "../config.ts";
+import { deletes, type FileConfig, mayNameFileSet, modeOf, pathOf } from "../config.ts";
 import { fileErrors, notReadable } from "../errors.ts";
 import { statIfExists } from "../fs-calls.ts";
 import { openParquetConsumer } from "../parquet/source.ts";

@@ -1,10 +1,9 @@
 /** Looks at the start of a CSV file, and returns how the rest is to be read. */
 import { isUtf8 } from "node:buffer";
 import { isRecordError, uniqueNames } from "@mqb/kernel";
-import { type CsvSettings, kernelDialect } from "../../csv-dialect.ts";
+import { type CsvSettings, kernelDialect, separatorName } from "../../csv-dialect.ts";
 import { LINE_FEED } from "../../delimiter.ts";
-import { formatErrors, separatorName, toFormatError } from "../../errors.ts";
-import type { DecoderOptions } from "../decoder.ts";
+import { formatErrors, toFormatError } from "../../errors.ts";
 import { filledCells, type Row, rowOf } from "./cells.ts";
 import { lineEndingOf } from "./line-ending.ts";
 import { bestReadings, isSpaced, type Reading, readWith, titlesOf } from "./reading.ts";
@@ -18,7 +17,13 @@ const SEPARATOR_LINE = /^sep=([,;|\t:^~ ])\r?\n/;
 const MIN_SINGLE_ROWS = 5;
 const MAX_TITLE_LENGTH = 60;
 
-export type LayoutOptions = Pick<DecoderOptions, "csv" | "delimiter" | "source" | "maxMessageBytes">;
+/** As in `DecoderOptions`. */
+export interface LayoutOptions {
+  readonly csv: CsvSettings;
+  readonly delimiter: Uint8Array;
+  readonly source: string;
+  readonly maxMessageBytes: number;
+}
 
 /** The first bytes of a file, after its byte-order mark and the lines of `csv.skip`. */
 export interface Head {

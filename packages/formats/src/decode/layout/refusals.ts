@@ -1,6 +1,6 @@
 /** The reasons not to read a CSV file as its start suggests. A written option turns off the doubts that it settles. */
 import type { CsvRecord } from "@mqb/kernel";
-import type { CsvSettings } from "../../csv-dialect.ts";
+import { type CsvSettings, separatorName } from "../../csv-dialect.ts";
 import { formatErrors } from "../../errors.ts";
 import { filledCells, kindOf, rowOf } from "./cells.ts";
 import { isUnitsRow, looksLikeRecord, namesTypedColumn } from "./plausibility.ts";
@@ -33,8 +33,9 @@ export function refusalOf(evidence: Evidence): Error | undefined {
 }
 
 const twoSeparators: Check = ({ rows }, { csv, source, best }) => {
-  if (best.length === 1 || (csv.header && rows.length === 0)) return undefined;
-  return formatErrors.TWO_SEPARATORS({ source, separators: best.map(({ separator }) => separator) });
+  const [first, second] = best.map(({ separator }) => separatorName(separator));
+  if (!first || !second || (csv.header && rows.length === 0)) return undefined;
+  return formatErrors.TWO_SEPARATORS({ source, first, second });
 };
 
 /** The file would be one column, but another separator splits most of its lines alike. */
@@ -47,7 +48,7 @@ const oneColumn: Check = (reading, { csv, source, readings }) => {
     return (firstOfMajority(lines.slice(1)) ?? firstOfMajority(lines) ?? { cells: [] }).cells.length > 1;
   });
   if (!other || other === reading) return undefined;
-  const { separator } = other;
+  const separator = separatorName(other.separator);
   return csv.separator === "auto"
     ? formatErrors.ONE_COLUMN({ source, separator, skip: "N" })
     : formatErrors.OTHER_SEPARATOR({ source, separator });
@@ -67,8 +68,8 @@ const title: Check = (reading, { csv, source, lineOf }) => {
     (fits(reading) && (titles.at(-1)!.end < first.start || namesTypedColumn(rowOf(first), rows.map(rowOf)))) ||
     // In a single column, a comma would be quoted. People who forget that write a space after it.
     (fits(reading) && separator === COMMA && titles.length === 1 && rows.length > 0 && !isSpaced(first));
-  if (!isCertain) return formatErrors.ONE_COLUMN({ source, separator, skip: line - 1 });
-  return csv.skip === undefined ? formatErrors.TITLE({ source, line }) : undefined;
+  if (!isCertain) return formatErrors.ONE_COLUMN({ source, separator: separatorName(separator), skip: line - 1 });
+  return csv.skip === undefined ? formatErrors.TITLE({ source, line, skip: line - 1 }) : undefined;
 };
 
 /** Most rows have another width than the header, as below details of an export or after an unquoted separator. */
@@ -81,7 +82,7 @@ const otherWidth: Check = ({ first, rows }, { csv, source, lineOf }) => {
   if (!rowOf(usual).every((cell) => kindOf(cell) === "text") || !namesTypedColumn(rowOf(usual), below))
     return undefined;
   const reason = `has ${first.cells.length} fields, and most rows have ${usual.cells.length}`;
-  return formatErrors.NOT_A_HEADER({ source, line: lineOf(first.start), reason, header: lineOf(usual.start) });
+  return formatErrors.NOT_A_HEADER({ source, line: lineOf(first.start), reason, skip: lineOf(usual.start) - 1 });
 };
 
 /** Columns with values have no name, as in a row of group names above the header. */
@@ -106,13 +107,13 @@ const gaps: Check = ({ first, rows }, { csv, source, lineOf }) => {
     source,
     line: lineOf(first.start),
     reason,
-    header: header && lineOf(header.start),
+    skip: header && lineOf(header.start) - 1,
   });
 };
 
-const noHeader: Check = ({ above, first, rows }, { csv, source, lineOf }) => {
+const noHeader: Check = ({ first, rows }, { csv, source, lineOf }) => {
   if (csv.isDeclared.header || !looksLikeRecord(rowOf(first), rows.map(rowOf))) return undefined;
-  return formatErrors.NO_HEADER({ source, line: lineOf(first.start), hasTitle: above.length > 0 });
+  return formatErrors.NO_HEADER({ source, line: lineOf(first.start), skip: lineOf(first.start) - 1 });
 };
 
 const units: Check = ({ first, rows: [row, ...below] }, { csv, source, lineOf }) => {

@@ -1,6 +1,6 @@
+import type { Stamp } from "@mqb/formats";
 import { ParquetReader } from "@mqb/parquet";
 import { batchOf, isMqbError, type MessageBatch } from "@mqb/sdk";
-import type { Stamp } from "@mqb/formats";
 import { fstat, readAt } from "../../fs-calls.ts";
 import type { FileReader, FileRecords } from "./file-reader.ts";
 import { type FollowedFile, versionOf } from "./followed-file.ts";
