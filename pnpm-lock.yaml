@@ -1108,6 +1108,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../json
+      re2js:
+        specifier: 'catalog:'
+        version: 2.14.0
       zod:
         specifier: 'catalog:'
         version: 4.7.4
@@ -1523,9 +1526,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      re2js:
-        specifier: 'catalog:'
-        version: 2.14.0
     devDependencies:
       '@gorules/zen-engine':
         specifier: 'catalog:'
@@ -2232,9 +2232,6 @@ importers:
       avsc:
         specifier: 'catalog:'
         version: 5.7.9
-      re2js:
-        specifier: 'catalog:'
-        version: 2.14.0
       undici:
         specifier: 'catalog:'
         version: 8.14.1
@@ -2353,9 +2350,6 @@ importers:
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk
-      re2js:
-        specifier: 'catalog:'
-        version: 2.14.0
       zod:
         specifier: 'catalog:'
         version: 4.7.4

@@ -74,7 +74,7 @@ function externalExcept(bundled) {
   return {
     name: "external-packages",
     setup: ({ onResolve }) =>
-      onResolve({ filter: /^[^.#]/ }, ({ path, kind }) =>
+      onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
         kind === "entry-point" || bundled.includes(path) ? undefined : { external: true },
       ),
   };

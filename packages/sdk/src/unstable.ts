@@ -98,6 +98,9 @@ export { lenientField } from "./options/expression-options.ts";
 // The text of a file that a user wrote.
 export { decodeText } from "./options/decode-text.ts";
 
+// Regular expressions that users write.
+export { compilePattern, type Pattern, PATTERN_HINT, wildcardSource } from "./pattern.ts";
+
 // A string in place of an object of options.
 export { withShorthand } from "./options/shorthand.ts";
 

@@ -1,7 +1,7 @@
 import { checkInferTypes, checkPartitions, checkRecordsAt, rollingFields } from "@mqb/dataset";
 import { checkCsv, checkEncryption, isSingleByte, otherEncoding, parseDelimiter } from "@mqb/formats";
 import { type CheckContext, type Diagnostic, isTemplate, type Side } from "@mqb/sdk";
-import { checkDestination, literalsOf } from "@mqb/sdk/unstable";
+import { checkDestination, compilePattern, literalsOf, PATTERN_HINT } from "@mqb/sdk/unstable";
 import { DEFAULT_MAX_MESSAGE, deletes, type FileConfig, folderModeOf, mayNameFileSet, modeOf } from "./config.ts";
 
 type Problem = Pick<Diagnostic, "level" | "code">;
@@ -135,9 +135,9 @@ function checkRecordStart(config: FileConfig, add: AddDiagnostic): void {
   if (recordsAt && recordsAt !== "auto")
     add(INVALID, "record_start", "file.record_start cannot be combined with records_at", "remove one of them");
   try {
-    new RegExp(pattern);
+    compilePattern(pattern);
   } catch (error) {
-    add(INVALID, "record_start", `file.record_start is invalid: ${(error as Error).message}`);
+    add(INVALID, "record_start", `file.record_start is invalid: ${(error as Error).message}`, PATTERN_HINT);
   }
 }
 

@@ -103,7 +103,7 @@ export const fileConfig = z
       .meta({
         "x-mqb-side": "input",
         description:
-          "Join several lines of text into one record, such as a log entry with its stack trace. This JavaScript regular expression matches the first line of each record. A record also ends at `max_message_bytes`, at the end of a finished file, and after two seconds without a new line.",
+          "Join several lines of text into one record, such as a log entry with its stack trace. This regular expression, in RE2 syntax, matches the first line of each record. A record also ends at `max_message_bytes`, at the end of a finished file, and after two seconds without a new line.",
         examples: ["^\\d{4}-\\d\\d-\\d\\d"],
       }),
     single_line_json: z.boolean().nullish().meta({

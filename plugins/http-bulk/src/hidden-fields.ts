@@ -1,6 +1,7 @@
 /** Finds the fields that Elasticsearch indexes but does not keep in `_source`. Nothing can read their values back. */
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb/json";
 import type { HttpClient } from "@mqb/net/http-client";
+import { compilePattern, wildcardSource } from "@mqb/sdk/unstable";
 import { at, textOf, tryParse } from "./json.ts";
 import { outageFor } from "./refusal.ts";
 
@@ -73,10 +74,7 @@ function* mappedFields(node: JsonValue | undefined, prefix: string): Iterable<[p
 
 /** A pattern selects a field with everything inside it, and its `*` also matches dots. */
 function matcher(patterns: readonly string[]): (path: string) => boolean {
-  const expressions = patterns.map((pattern) => {
-    const escaped = pattern.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*");
-    return new RegExp(`^${escaped}(?:$|\\.)`);
-  });
+  const expressions = patterns.map((pattern) => compilePattern(`^${wildcardSource(pattern)}(?:$|\\.)`));
   return (path) => expressions.some((expression) => expression.test(path));
 }
 

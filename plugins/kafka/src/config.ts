@@ -1,7 +1,7 @@
 import { tlsSchema } from "@mqb/net";
 import { headersField, isTemplate, messageField } from "@mqb/sdk";
 import { readDateTime } from "@mqb/sdk/tables";
-import { literalsOf } from "@mqb/sdk/unstable";
+import { compilePattern, literalsOf, PATTERN_HINT } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { parseBrokers } from "./client/settings.ts";
 import { withOptionFields } from "./options/fields.ts";
@@ -20,13 +20,13 @@ const optionList = z
 export const TOPIC = /^(?!\.{1,2}$)[a-zA-Z0-9._-]{1,249}$/;
 const topicName = z.string().superRefine((value, context) => {
   try {
-    if (isPattern(value)) new RegExp(value);
+    if (isPattern(value)) compilePattern(value);
     else if (!TOPIC.test(literalsOf(value).join("x")))
       context.addIssue(
         "is not a valid Kafka topic name: at most 249 letters, digits, dots, underscores and hyphens, or a pattern that begins with ^",
       );
   } catch (error) {
-    context.addIssue(`is not a valid topic pattern: ${(error as Error).message}`);
+    context.addIssue(`is not a valid topic pattern: ${(error as Error).message}; ${PATTERN_HINT}`);
   }
 });
 

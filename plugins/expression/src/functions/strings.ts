@@ -1,4 +1,4 @@
-import { RE2JS, RE2JSSyntaxException } from "re2js";
+import { compilePattern, type Pattern } from "@mqb/sdk/unstable";
 import { evaluationError, unreadableValue } from "../errors.ts";
 import { isEqual, isList, isNull, isNumber, isObject, typeName, type Value } from "../value.ts";
 import { listAt, preparedArgument, type Steps, stringAt, type ZenFunction } from "./arguments.ts";
@@ -66,7 +66,7 @@ function contains(target: Value, part: Value): boolean {
 }
 
 /** Returns the match and its groups, omitting groups that did not match. */
-function extract(text: string, pattern: RE2JS): Value {
+function extract(text: string, pattern: Pattern): Value {
   const matcher = pattern.matcher(text);
   if (!matcher.find()) return [];
   const groups: Value[] = [];
@@ -78,21 +78,21 @@ function extract(text: string, pattern: RE2JS): Value {
 }
 
 /** Creates a function of a string and a usually constant pattern. RE2 guarantees linear time. */
-function withPattern(compute: (text: string, pattern: RE2JS) => Value): ZenFunction {
+function withPattern(compute: (text: string, pattern: Pattern) => Value): ZenFunction {
   return {
     inputs: [2, 2],
     prepare(site) {
-      const patternOf = preparedArgument(site, 1, compilePattern);
+      const patternOf = preparedArgument(site, 1, readPattern);
       return (inputs) => compute(stringAt(inputs, 0), patternOf(inputs));
     },
   };
 }
 
-function compilePattern(pattern: string): RE2JS {
+function readPattern(pattern: string): Pattern {
   try {
-    return RE2JS.compile(pattern);
+    return compilePattern(pattern);
   } catch (error) {
-    if (!(error instanceof RE2JSSyntaxException)) throw error;
+    if (!(error instanceof SyntaxError)) throw error;
     throw evaluationError("invalid regular expression");
   }
 }

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type CheckContext, describeError, freshId, type OpenContext, StoredFormat, sessionKey } from "@mqb/sdk";
-import { rethrowFormatError, routeFolder } from "@mqb/sdk/unstable";
+import { compilePattern, rethrowFormatError, routeFolder } from "@mqb/sdk/unstable";
 import { acquireFileLock, replaceFile } from "@mqb/state";
 import { isPattern, type KafkaConfig } from "../config.ts";
 import { consumerOptions } from "../options/consumer.ts";
@@ -91,7 +91,7 @@ export class StoredGroup implements AsyncDisposable {
    * has expired, so it must be read from its beginning.
    */
   hasRead(topic: string): boolean {
-    return this.earlierTopics.some((name) => (isPattern(name) ? new RegExp(name).test(topic) : name === topic));
+    return this.earlierTopics.some((name) => (isPattern(name) ? mayMatch(name, topic) : name === topic));
   }
 
   /** Call it once the start offsets of these topics are committed, or else the next run would read their older records. */
@@ -114,5 +114,14 @@ async function readRecord(path: string): Promise<GroupRecord | undefined> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
+  }
+}
+
+/** A stored pattern can have lookaround, which RE2 lacks. It then counts as a match, so that no record is skipped. */
+function mayMatch(pattern: string, topic: string): boolean {
+  try {
+    return compilePattern(pattern).test(topic);
+  } catch {
+    return true;
   }
 }

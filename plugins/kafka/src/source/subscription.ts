@@ -1,4 +1,5 @@
 import { codeOf, type OpenContext, sessionKey } from "@mqb/sdk";
+import { compilePattern } from "@mqb/sdk/unstable";
 import { asEnvironmentFault } from "../classify.ts";
 import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { findTopic, findTopicWithRetry } from "../client/topic.ts";
@@ -164,7 +165,7 @@ function countsOf(infos: ReadonlyMap<string, TopicInfo>): Map<string, number> {
 export async function matchTopics(client: KafkaClient, patterns: readonly string[]): Promise<Map<string, TopicInfo>> {
   const matches = new Map<string, TopicInfo>();
   if (patterns.length === 0) return matches;
-  const expressions = patterns.map((pattern) => new RegExp(pattern));
+  const expressions = patterns.map((pattern) => compilePattern(pattern));
   for (const [topic, info] of await client.topics([]))
     if (!info.isInternal && expressions.some((expression) => expression.test(topic))) matches.set(topic, info);
   return matches;

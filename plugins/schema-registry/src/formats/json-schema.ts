@@ -1,10 +1,10 @@
 import { parseJson } from "@mqb/json";
 import { asBuffer } from "@mqb/sdk";
+import { compilePattern, PATTERN_HINT } from "@mqb/sdk/unstable";
 import { Ajv, type AnySchemaObject, type Options } from "ajv";
 import { Ajv2019 } from "ajv/dist/2019.js";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import formats from "ajv-formats";
-import { RE2JS } from "re2js";
 import type { RegisteredSchema } from "../client.ts";
 import type { Codec } from "./codec.ts";
 
@@ -51,12 +51,12 @@ function compile({ text, references }: RegisteredSchema) {
   return ajv.removeKeyword("id").compileAsync(root);
 }
 
-/** Matches in linear time, unless the pattern needs lookaround or backreferences. */
-function linearRegExp(pattern: string, flags: string): { test(text: string): boolean; toString(): string } {
+/** Ajv identifies a compiled pattern by its `toString`. */
+function linearRegExp(pattern: string): { test(text: string): boolean; toString(): string } {
   try {
-    const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern));
-    return { test: (text) => compiled.matcher(text).find(), toString: () => pattern };
-  } catch {
-    return new RegExp(pattern, flags);
+    const compiled = compilePattern(pattern, "javascript");
+    return { test: (text) => compiled.test(text), toString: () => pattern };
+  } catch (cause) {
+    throw new Error(`the pattern ${pattern} is invalid: ${(cause as Error).message}; ${PATTERN_HINT}`, { cause });
   }
 }

@@ -1,4 +1,4 @@
-import { RE2JS, RE2JSSyntaxException } from "re2js";
+import { compilePattern, type Pattern, PATTERN_HINT } from "@mqb/sdk/unstable";
 import { invalidConfig } from "../../errors.ts";
 import { fromText, InvalidLine, type LineFormat } from "../line-format.ts";
 
@@ -26,12 +26,11 @@ export function patternFormat(source: string): LineFormat {
   return { fields: groups.map(({ name }) => name), write: fromText(parse) };
 }
 
-function compile(source: string): RE2JS {
+function compile(source: string): Pattern {
   try {
-    return RE2JS.compile(source);
+    return compilePattern(source);
   } catch (error) {
-    if (!(error instanceof RE2JSSyntaxException)) throw error;
-    const hint = "use the syntax of RE2, which has no lookaround and no backreferences";
-    throw invalidConfig("parse", `the pattern is invalid: ${error.getDescription()}`, { hint });
+    if (!(error instanceof SyntaxError)) throw error;
+    throw invalidConfig("parse", `the pattern is invalid: ${error.message}`, { hint: PATTERN_HINT });
   }
 }
