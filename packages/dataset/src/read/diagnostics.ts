@@ -8,6 +8,7 @@ import {
   type RecordDecoder,
 } from "@mqb/formats";
 import { errors, freshId, type OpenContext } from "@mqb/sdk";
+import { compilePattern } from "@mqb/sdk/unstable";
 import { datasetErrors } from "../errors.ts";
 import { isFirst, warnOnce } from "../warn-once.ts";
 import { ColumnNames } from "./column-names.ts";
@@ -90,7 +91,7 @@ export function decoderOptions(
       );
     },
     delimiter: settings.delimiter,
-    recordStart: config.record_start == null ? undefined : new RegExp(config.record_start),
+    recordStart: config.record_start == null ? undefined : compilePattern(config.record_start),
     csv: settings.csv,
     source: path,
     maxMessageBytes: config.max_message_bytes,

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { errors } from "@mqb/sdk";
 import { NULL_PATH_VALUE } from "@mqb/sdk/unstable";
 import { type Bucket, compareKeys, type ObjectInfo } from "../bucket.ts";
+import { loadGlobCompiler } from "../glob.ts";
 import { localKey } from "../local-bucket.ts";
 import { ignoring } from "../status.ts";
 
@@ -150,12 +151,7 @@ async function compileSegments(segments: readonly string[]): Promise<Omit<PathFi
   const isVisible = (path: string, named: readonly ((name: string) => boolean)[] = []): boolean =>
     path.split("/").every((name, at, all) => !isHidden(name, at < all.length - 1) || named.some((is) => is(name)));
   if (segments.length === 0) return { prefix: "", accepts: isVisible };
-  const { default: picomatch } = await import("picomatch");
-  const compile = (glob: string): ((path: string) => boolean) => {
-    // Parentheses are common in file names, and would be groups.
-    const escaped = glob.replace(/\\.|[()|"]/g, (text) => (text.length === 1 ? `\\${text}` : text));
-    return picomatch(escaped, { dot: true, nonegate: true, noextglob: true, posix: true, flags: "s" });
-  };
+  const compile = await loadGlobCompiler();
   const parts = segments.filter((segment) => segment !== "");
   const matches = compile(parts.join("/"));
   const named = parts.filter((part) => NAMES_HIDDEN.test(part)).map(compile);

@@ -1,6 +1,6 @@
 import type { MessageBatch } from "@mqb/core/plugin";
 import type { OversizeRecord } from "@mqb/kernel";
-import type { CellUses, EarlierFiles } from "@mqb/sdk/unstable";
+import type { CellUses, EarlierFiles, Pattern } from "@mqb/sdk/unstable";
 import type { CsvSettings } from "../csv-dialect.ts";
 import type { NonEnvelopeReason } from "../envelope/parse.ts";
 import type { RecordFormat } from "../format.ts";
@@ -57,7 +57,7 @@ export interface DecoderOptions {
   /** For `csv`: converts local numbers and dates. */
   readonly local?: LocalCsvOptions;
   /** For `raw`: matches the first line of a record. Other lines continue the record before them. */
-  readonly recordStart?: RegExp | undefined;
+  readonly recordStart?: Pattern | undefined;
   /** For `raw`: the stream is JSON Lines, and so must be UTF-8. */
   readonly isJsonLines?: boolean;
   /** Names the stream in errors. */

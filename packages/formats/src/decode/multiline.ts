@@ -1,5 +1,6 @@
 import { asBuffer } from "@mqb/core/plugin";
 import { GrowingBuffer, slabBatch } from "@mqb/core/unstable";
+import type { Pattern } from "@mqb/sdk/unstable";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
 import { RAW_METADATA, RawDecoder, stampFields } from "./lines.ts";
 
@@ -20,7 +21,7 @@ export class MultilineDecoder implements RecordDecoder {
   readonly keepsChunks = false;
   offset: number;
   private readonly options: DecoderOptions;
-  private readonly recordStart: RegExp;
+  private readonly recordStart: Pattern;
   private readonly lines: RawDecoder;
   /** The lines of the record that may still continue, and the offset after them. */
   private readonly held = new GrowingBuffer();
@@ -33,7 +34,7 @@ export class MultilineDecoder implements RecordDecoder {
   private oversize: DecodedBatch | undefined;
   private isFlushing = false;
 
-  constructor(options: DecoderOptions, recordStart: RegExp) {
+  constructor(options: DecoderOptions, recordStart: Pattern) {
     this.options = options;
     this.recordStart = recordStart;
     this.offset = options.offset;
