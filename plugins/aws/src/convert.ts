@@ -44,7 +44,7 @@ const INVALID_CHARACTER = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff
 const ATTRIBUTE_NAME = /^(?!aws\.|amazon\.|__proto__$)(?=.{1,256}$)[\w-]+(\.[\w-]+)*$/i;
 
 const DATA_TYPE = /^(?=.{1,256}$)(?:String|Number|Binary)(?:\.[!-\-/-~]+)*$/;
-const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const [MIN_NUMBER, MAX_NUMBER] = [1e-128, 1e126];
 
 const fit: HeaderRules["fit"] = (name, value) =>

@@ -133,7 +133,7 @@ export class Decoder implements Stage {
 
   /** A row without an envelope, as from Kafka Connect's JDBC source or the transform ExtractNewRecordState. */
   private decodeRow(message: Message, value: JsonObject, schema: Schema): Change {
-    const name = schema.name?.replace(/^.*?([^.]+\.[^.]+)\.Value$/, "$1");
+    const name = schema.name?.replace(/^(?:.*\.)?([^.]+\.[^.]+)\.Value$/, "$1");
     const table = name ?? streamOf(message, undefined) ?? "records";
     const known = this.tableFor(table, schema, "");
     const isDelete = `${value.get("__deleted")}` === "true";

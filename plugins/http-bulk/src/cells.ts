@@ -20,7 +20,7 @@ import { isMachineNumber } from "./values.ts";
 
 /** The header of a CSV file for Meilisearch. */
 const TYPED_NAME = /^(.+):(number|boolean|string)$/;
-const NUMBER = /^([+-]?)0*(\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/i;
+const NUMBER = /^([+-]?)0*((?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?)$/i;
 const { DOUBLE } = INFERRED_TYPES;
 
 type Context = ConnectorContext<Api, HttpClient>;

@@ -80,7 +80,8 @@ function normalDecimal(text: string): { sign: string; digits: string; exponent: 
     text,
   )!;
   const all = (integer + fraction).replace(/^0+/, "");
-  const digits = all.replace(/0+$/, "");
+  // Without the lookbehind, each zero of a long run would start a match of its own.
+  const digits = all.replace(/(?<!0)0+$/, "");
   if (digits === "") return { sign, digits: "", exponent: 0 };
   return { sign, digits, exponent: Number(exponent) - fraction.length + (all.length - digits.length) };
 }
