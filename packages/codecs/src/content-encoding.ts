@@ -16,7 +16,7 @@ const LARGE_BYTES = 1024 * 1024;
 
 export class TooLarge extends Error {
   constructor(limit: number) {
-    super(`it decompresses to more than ${limit} bytes`);
+    super(`it decompresses to more than ${limit} bytes; a large body may also expand at most ${MAX_RATIO} times`);
   }
 }
 

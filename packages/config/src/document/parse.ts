@@ -190,10 +190,10 @@ function failed(source: IndexedText, problems: readonly DocumentProblem[]): Pars
 
 function tooLong({ name, format, text }: SourceText): ParsedText {
   const source = indexLines({ name, format, text: "" });
-  const megabytes = (text.length / (1024 * 1024)).toFixed(1);
-  const message = `the text has ${megabytes} million characters; a configuration has at most ${MAX_TEXT / (1024 * 1024)}`;
+  const message = `the text has ${text.length} characters, more than the limit of ${MAX_TEXT} for a configuration`;
+  const hint = "distribute the routes over several configurations";
   const at = locationAt(source, 0);
-  return failed(source, [{ level: "error", code: "MQB_CONFIG_LIMIT_EXCEEDED", path: [], message, at }]);
+  return failed(source, [{ level: "error", code: "MQB_CONFIG_LIMIT_EXCEEDED", path: [], message, hint, at }]);
 }
 
 /** The document's `env_vars` as strings. They may reference the process environment. */

@@ -146,7 +146,8 @@ class Parser {
   }
 
   private expression(): Node {
-    if (++this.depth > MAX_DEPTH) throw this.syntaxError(this.token.at, "the expression nests too deeply");
+    if (++this.depth > MAX_DEPTH)
+      throw this.syntaxError(this.token.at, `the expression nests too deeply: the limit is ${MAX_DEPTH} levels`);
     const node = this.conditional();
     this.depth--;
     return node;
@@ -222,7 +223,8 @@ class Parser {
   private unary(): Node {
     const { at, kind, text } = this.token;
     if (kind !== "operator" || (text !== "not" && text !== "-" && text !== "+")) return this.postfix();
-    if (++this.depth > MAX_DEPTH) throw this.syntaxError(at, "the expression nests too deeply");
+    if (++this.depth > MAX_DEPTH)
+      throw this.syntaxError(at, `the expression nests too deeply: the limit is ${MAX_DEPTH} levels`);
     this.advance();
     const notPrecedence = this.acceptsSql ? COMPARISON : NOT_PRECEDENCE;
     const of = this.binary(text === "not" ? notPrecedence : SIGN_PRECEDENCE);
