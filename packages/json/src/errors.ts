@@ -1,5 +1,7 @@
 import { asBuffer, defineErrors, errorRow, type MqbError } from "@mqb/core/plugin";
 
+const LARGER_HEAP = "the limit grows with the heap: raise it with NODE_OPTIONS=--max-old-space-size=MEGABYTES";
+
 /** JSON errors. They contain offsets, but never payload data. */
 export const jsonErrors = defineErrors("MQB_JSON", {
   MALFORMED: errorRow<{ offset: number; expected: string }>({
@@ -16,13 +18,20 @@ export const jsonErrors = defineErrors("MQB_JSON", {
       `the payload is not JSON: it appears to have Confluent schema registry framing (schema id ${p.id}), which the schema_registry middleware decodes`,
     hint: "install @mqb/schema-registry and add schema_registry, with the registry's url, as the source's first step",
   }),
-  TOO_DEEP: errorRow<{ offset: number; limit: number }>({
+  TOO_DEEP: errorRow<{ limit: number }>({
     kind: "permanent",
-    message: (p) => `the JSON nests deeper than ${p.limit} levels at byte ${p.offset}`,
+    message: (p) => `the JSON nests deeper than the limit of ${p.limit} levels`,
+    hint: "have the sender flatten it, or send the nested part as a string",
   }),
   TOO_LARGE: errorRow<{ size: number; limit: number }>({
     kind: "permanent",
     message: (p) => `the JSON has ${p.size} bytes, more than the limit of ${p.limit}`,
+    hint: LARGER_HEAP,
+  }),
+  TOO_MANY_VALUES: errorRow<{ limit: number }>({
+    kind: "permanent",
+    message: (p) => `the message has more than the limit of ${p.limit} values`,
+    hint: LARGER_HEAP,
   }),
   DUPLICATE_KEY: errorRow<{ offset: number }>({
     kind: "permanent",

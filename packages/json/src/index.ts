@@ -7,8 +7,9 @@ export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from ".
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
+export { depthError, isLimitError, keyCountError, ValueCounter, VALUES_PER_CONTAINER } from "./limits.ts";
 export { doubleText, JsonNumber, shortestFloat } from "./number.ts";
-export { type ParseOptions, parseJson, tryParse } from "./parse.ts";
+export { isValidJson, type ParseOptions, parseJson, peekJson, peekObject, tryParse } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { numberText, plainNumber, readString } from "./read.ts";
 export { type FieldEdit, spliceFields } from "./splice.ts";

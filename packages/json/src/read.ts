@@ -5,8 +5,6 @@ const POINT = 46;
 const MAX_PLAIN_LENGTH = 15;
 const POWERS = Float64Array.from({ length: MAX_PLAIN_LENGTH }, (_, exponent) => 10 ** exponent);
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/;
-/** Initial window for reading a number; it is extended only for longer numbers. */
-const INITIAL_WINDOW = 64;
 
 /** Decodes a string value. The range includes both quotes. An escaped lone surrogate is preserved. */
 export function readString(bytes: Uint8Array, start: number, end: number): string {
@@ -40,13 +38,10 @@ export function numberText(bytes: Uint8Array, start: number, end: number): strin
 
 /** Returns the source text of the number at `at`, or undefined if there is none. */
 export function readNumberText(bytes: Uint8Array, at: number, end: number): string | undefined {
-  const buffer = asBuffer(bytes);
-  const windowEnd = Math.min(at + INITIAL_WINDOW, end);
-  const text = NUMBER.exec(buffer.toString("latin1", at, windowEnd))?.[0];
-  if (text === undefined || at + text.length < windowEnd - 2 || windowEnd === end) return text;
-  let stop = windowEnd;
+  // Only the number's own bytes are decoded, because a part of a longer string would keep that string in memory.
+  let stop = at;
   while (stop < end && isNumberByte(bytes[stop]!)) stop++;
-  return NUMBER.exec(buffer.toString("latin1", at, stop))?.[0];
+  return NUMBER.exec(numberText(bytes, at, stop))?.[0];
 }
 
 function isNumberByte(byte: number): boolean {

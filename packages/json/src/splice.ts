@@ -1,6 +1,7 @@
 import { asBuffer } from "@mqb/core/plugin";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { jsonErrors } from "./errors.ts";
+import { depthError, ValueCounter } from "./limits.ts";
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";
 
@@ -24,6 +25,8 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
+/** Members are counted against the limit of values only beyond this number, because a counter needs the size of the heap. */
+const FEW_MEMBERS = 1000;
 const EMPTY = Buffer.alloc(0);
 /** Scratch memory for `scanJsonValue`, which keeps nothing in it between calls. */
 const STACK = new Uint8Array(MAX_JSON_DEPTH);
@@ -125,6 +128,7 @@ class Splicer {
 
   private membersOf(open: number): { list: Member[]; objectEnd: number } {
     const list: Member[] = [];
+    let counter: ValueCounter | undefined;
     let at = this.skipWhitespace(open + 1);
     if (this.bytes[at] === CLOSE_OBJECT && at < this.end) return { list, objectEnd: at + 1 };
     for (;;) {
@@ -135,6 +139,7 @@ class Splicer {
       if (this.bytes[at] !== COLON || at >= this.end) throw this.malformed(at, "a colon");
       const value = this.skipWhitespace(at + 1);
       const valueEnd = this.skip(value);
+      if (list.length >= FEW_MEMBERS) (counter ??= new ValueCounter()).add(1);
       list.push({ key: readString(this.bytes, start, close + 1), start, value, valueEnd });
       at = this.skipWhitespace(valueEnd);
       if (at >= this.end) throw this.malformed(at, "a comma or }");
@@ -180,7 +185,8 @@ class Splicer {
   }
 
   private malformed(offset: number, expected: string): Error {
-    return jsonErrors.MALFORMED({ offset: offset - this.start, expected });
+    const tooDeep = depthError(this.bytes.subarray(this.start, this.end));
+    return tooDeep ?? jsonErrors.MALFORMED({ offset: offset - this.start, expected });
   }
 }
 

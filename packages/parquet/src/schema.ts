@@ -1,4 +1,4 @@
-import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { isJsonObject, isLimitError, JsonNumber, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { unixTimeHint } from "@mqb/sdk/tables";
 import { parquetErrors } from "./errors.ts";
@@ -56,6 +56,7 @@ export function parseRow(payload: Uint8Array): JsonObject {
   try {
     row = parseJson(payload, { duplicateKeys: "reject" });
   } catch (cause) {
+    if (isLimitError(cause)) throw cause;
     throw parquetErrors.INVALID_ROW({ reason: "it is not valid JSON" }, { cause });
   }
   if (!isJsonObject(row)) throw parquetErrors.INVALID_ROW({ reason: "it is not a JSON object" });

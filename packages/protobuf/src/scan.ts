@@ -1,9 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import { type DescField, type DescMessage, type Registry, ScalarType } from "@bufbuild/protobuf";
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { ValueCounter, VALUES_PER_CONTAINER } from "@mqb/json";
 
 /** The library's own limit. It does not count the contents of `Any`. */
 const MAX_DEPTH = 100;
+/** A message is held as a layout, as the library's object and as JSON at the same time. */
+const VALUES_PER_MESSAGE = 2 * VALUES_PER_CONTAINER;
 const KEY_FIELD = 1;
 const VALUE_FIELD = 2;
 
@@ -27,14 +30,23 @@ export interface ScanOptions {
   onUnknownField(typeName: string, fieldNumber: number): void;
 }
 
+interface ScanState extends ScanOptions {
+  readonly values: ValueCounter;
+}
+
 /**
  * Checks a binary message for everything that the library would change or omit silently when it parses it: it ignores
  * wire types, truncates integers, replaces invalid UTF-8 in proto2, and drops the unknown fields of map entries and
  * well-known types.
  *
- * @throws If a value does not match its field.
+ * @throws If a value does not match its field, or the message has more values than the heap can hold.
  */
-export function scan(type: DescMessage, bytes: Uint8Array, options: ScanOptions, depth = 0): Layout {
+export function scan(type: DescMessage, bytes: Uint8Array, options: ScanOptions): Layout {
+  return scanMessage(type, bytes, { ...options, values: new ValueCounter() }, 0);
+}
+
+function scanMessage(type: DescMessage, bytes: Uint8Array, options: ScanState, depth: number): Layout {
+  options.values.add(VALUES_PER_MESSAGE);
   if (depth > MAX_DEPTH) throw new Error(`the message is nested more than ${MAX_DEPTH} levels deep`);
   if (type.typeName === "google.protobuf.Any") return scanAny(type, bytes, options, depth);
   if (type.typeName === "google.protobuf.Value" && bytes.length === 0) throw new Error(`${type.typeName} has no kind`);
@@ -51,7 +63,7 @@ export function scan(type: DescMessage, bytes: Uint8Array, options: ScanOptions,
       const entry = scanEntry(field, reader.bytes(), options, depth);
       parts.push({ ...entry, field, bytes: bytes.subarray(start, reader.pos) });
     } else if (field.message) {
-      const layout = scan(field.message, readMessage(field, reader, wireType), options, depth + 1);
+      const layout = scanMessage(field.message, readMessage(field, reader, wireType), options, depth + 1);
       parts.push({ ...layout, field, key: "", bytes: bytes.subarray(start, reader.pos) });
     } else if (field.fieldKind === "list" && wireType === WireType.LengthDelimited && isPackable(field)) {
       for (const items = new BinaryReader(reader.bytes()); items.pos < items.len; ) {
@@ -62,7 +74,7 @@ export function scan(type: DescMessage, bytes: Uint8Array, options: ScanOptions,
   return { parts };
 }
 
-function scanAny(type: DescMessage, bytes: Uint8Array, options: ScanOptions, depth: number): Layout {
+function scanAny(type: DescMessage, bytes: Uint8Array, options: ScanState, depth: number): Layout {
   let url = "";
   let value: Uint8Array = new Uint8Array(0);
   for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
@@ -76,7 +88,7 @@ function scanAny(type: DescMessage, bytes: Uint8Array, options: ScanOptions, dep
   }
   if (url === "" && value.length > 0) throw new Error(`${type.typeName} has a value but no type`);
   const packed = packedType(url, options.registry);
-  return packed ? { parts: scan(packed, value, options, depth + 1).parts, packed } : { parts: [] };
+  return packed ? { parts: scanMessage(packed, value, options, depth + 1).parts, packed } : { parts: [] };
 }
 
 /** Resolves the type URL of an `Any`. */
@@ -84,7 +96,8 @@ export function packedType(url: string, registry: Registry): DescMessage | undef
   return registry.getMessage(url.slice(url.lastIndexOf("/") + 1));
 }
 
-function scanEntry(field: DescField & { fieldKind: "map" }, bytes: Uint8Array, options: ScanOptions, depth: number) {
+function scanEntry(field: DescField & { fieldKind: "map" }, bytes: Uint8Array, options: ScanState, depth: number) {
+  options.values.add(VALUES_PER_CONTAINER);
   let key: string | undefined;
   let layout: Layout = { parts: [] };
   for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
@@ -93,7 +106,8 @@ function scanEntry(field: DescField & { fieldKind: "map" }, bytes: Uint8Array, o
     else if (number !== VALUE_FIELD) {
       reader.skip(wireType, number);
       options.onUnknownField(`${field.parent.typeName}.${field.name}`, number);
-    } else if (field.message) layout = scan(field.message, readMessage(field, reader, wireType), options, depth + 1);
+    } else if (field.message)
+      layout = scanMessage(field.message, readMessage(field, reader, wireType), options, depth + 1);
     else scanValue(field, reader, wireType, options);
   }
   return { ...layout, key: key ?? DEFAULT_KEYS[field.mapKey] ?? "0" };
@@ -109,7 +123,8 @@ function readMessage(field: DescField, reader: BinaryReader, wireType: WireType)
   return reader.skip(wireType, field.number).subarray(0, -endTag.length);
 }
 
-function scanValue(field: DescField, reader: BinaryReader, wireType: WireType, options: ScanOptions): void {
+function scanValue(field: DescField, reader: BinaryReader, wireType: WireType, options: ScanState): void {
+  options.values.add(1);
   const value = readScalar(field, field.scalar ?? ScalarType.INT32, reader, wireType);
   const { typeName } = field.parent;
   // JSON has only `null` for the values of this enum.

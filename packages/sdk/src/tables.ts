@@ -108,5 +108,6 @@ export {
   type JsonObject,
   type JsonValue,
   parseJson,
+  tryParse as parseJsonIfValid,
   writeJson,
 } from "@mqb/json";

@@ -153,7 +153,7 @@ export class Aggregator {
     const from = index * count;
     reader.moveTo(index);
     if (!reader.isObject) {
-      batchResults.reasons[index] = "the payload is not a JSON object";
+      batchResults.reasons[index] = reader.exceededLimit() ?? "the payload is not a JSON object";
       return;
     }
     let reason: string | undefined;
@@ -162,7 +162,7 @@ export class Aggregator {
       batchResults.kinds[at] = reader.kind(entries[e]!.slot);
       const key = (this.currentKeys[e] = keys ? keys[at] : this.key(e));
       if (key === undefined) {
-        reason ??= `its key for "${entries[e]!.into}" has no value`;
+        reason ??= reader.exceededLimit() ?? `its key for "${entries[e]!.into}" has no value`;
         continue;
       }
       const cached = (this.cached[e] = states.find(e, key));

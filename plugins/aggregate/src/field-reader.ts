@@ -2,14 +2,17 @@ import { isUtf8 } from "node:buffer";
 import {
   type BatchFields,
   compileBatchFields,
+  depthError,
   FieldKind,
   formatPath,
+  isLimitError,
   JsonNumber,
   type JsonPath,
+  type JsonValue,
   parseJson,
   writeJson,
 } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import type { MessageBatch, MqbError } from "@mqb/sdk";
 import { type DateTime, readAnyTime, readExtendedJsonDate } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import { type Exact, readExact } from "./number/exact.ts";
@@ -118,8 +121,10 @@ export class FieldReader {
         return readAnyTime(this.#fields.literal(slot));
       case FieldKind.string:
         return readAnyTime(this.#fields.string(slot));
-      case FieldKind.object:
-        return readExtendedJsonDate(parseJson(this.#fields.json(slot), { maxDepth: MAX_DEPTH }));
+      case FieldKind.object: {
+        const value = this.#parse(slot);
+        return isLimitError(value) ? undefined : readExtendedJsonDate(value);
+      }
       default:
         return undefined;
     }
@@ -135,8 +140,31 @@ export class FieldReader {
         return this.#fields.string(slot);
       case FieldKind.number:
         return keyNumber(this.#fields.literal(slot));
-      default:
-        return writeJson(parseJson(this.#fields.json(slot), { maxDepth: MAX_DEPTH })).toString();
+      default: {
+        const value = this.#parse(slot);
+        return isLimitError(value) ? undefined : writeJson(value).toString();
+      }
+    }
+  }
+
+  /** If a limit of JSON is why the current message seems to lack a value, returns that reason with its remedy. */
+  exceededLimit(): string | undefined {
+    let error = this.isObject ? undefined : depthError(this.batch.payload(this.index));
+    for (let slot = 0; this.isObject && !error && slot < this.#fields.width; slot++) {
+      const isNested = this.kind(slot) === FieldKind.object || this.kind(slot) === FieldKind.array;
+      const value = isNested ? this.#parse(slot) : null;
+      if (isLimitError(value)) error = value;
+    }
+    return error && `${error.message}; ${error.hint}`;
+  }
+
+  /** Returns the error of a limit instead of throwing it, because earlier messages of the batch have changed the totals. */
+  #parse(slot: number): JsonValue | MqbError {
+    try {
+      return parseJson(this.#fields.json(slot), { maxDepth: MAX_DEPTH });
+    } catch (error) {
+      if (isLimitError(error)) return error;
+      throw error;
     }
   }
 

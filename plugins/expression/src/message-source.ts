@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import {
   type BatchFields,
   compileBatchFields,
+  depthError,
   FieldKind,
   framingError,
   isJsonObject,
@@ -70,7 +71,8 @@ export class MessageSource implements Source {
     this.#hasFields = this.located.root(index) === FieldKind.object;
     if (!this.#hasFields) {
       if (!this.#requiresObject) return;
-      throw framingError(this.#batch.payload(index)) ?? expressionErrors.NOT_AN_OBJECT({});
+      const payload = this.#batch.payload(index);
+      throw framingError(payload) ?? depthError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
     }
     this.located.at(index);
   }

@@ -1,4 +1,4 @@
-import { isJsonArray, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
+import { isJsonArray, JsonNumber, type JsonValue, tryParse as tryParseBytes } from "@mqb/json";
 import { valueAt as at, textOf } from "@mqb/net/http-client";
 
 export { at, textOf };
@@ -8,13 +8,9 @@ export function arrayAt(root: JsonValue | undefined, pointer: string): readonly 
   return isJsonArray(value) ? value : undefined;
 }
 
-/** Returns `undefined` for invalid JSON. */
+/** Returns `undefined` for invalid JSON, and throws for JSON that exceeds a limit. */
 export function tryParse(json: Uint8Array | string): JsonValue | undefined {
-  try {
-    return parseJson(typeof json === "string" ? Buffer.from(json) : json);
-  } catch {
-    return undefined;
-  }
+  return tryParseBytes(typeof json === "string" ? Buffer.from(json) : json);
 }
 
 /** Reads a number or a numeric string; otherwise NaN. */

@@ -1,6 +1,6 @@
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
-import { tryParse } from "@mqb/json";
+import { peekJson } from "@mqb/json";
 import { headerName, valueAt } from "@mqb/net/http-client";
 import { readBase64 } from "@mqb/sdk/tables";
 import * as z from "zod";
@@ -221,7 +221,7 @@ const slack: Scheme = {
 /** The value that Slack expects back when it verifies a URL, or `undefined` for an event. */
 export function slackChallenge(body: Buffer): string | undefined {
   if (!body.includes('"url_verification"')) return undefined;
-  const json = tryParse(body);
+  const json = peekJson(body);
   const challenge = valueAt(json, "/type") === "url_verification" ? valueAt(json, "/challenge") : undefined;
   return typeof challenge === "string" ? challenge : undefined;
 }

@@ -5,7 +5,7 @@ import {
   FieldKind,
   type FieldPath,
   JsonNumber,
-  parseJson,
+  tryParse,
 } from "@mqb/json";
 import type { MessageBatch, Template } from "@mqb/sdk";
 import { invalidConfig } from "./errors.ts";
@@ -82,9 +82,6 @@ function compileRepeatable(text: string, compile: Compile): Template {
 
 /** Returns undefined for a value without a canonical form, such as invalid UTF-8. */
 function canonical(json: Uint8Array): string | undefined {
-  try {
-    return canonicalJson(parseJson(json)).toString();
-  } catch {
-    return undefined;
-  }
+  const value = tryParse(json);
+  return value === undefined ? undefined : canonicalJson(value).toString();
 }

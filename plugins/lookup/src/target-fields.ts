@@ -1,4 +1,4 @@
-import { type BatchFields, FieldKind, formatPath, type JsonPath } from "@mqb/json";
+import { type BatchFields, depthError, FieldKind, formatPath, type JsonPath } from "@mqb/json";
 import type { MqbError } from "@mqb/sdk";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
@@ -62,8 +62,9 @@ export class LocatedTargets {
       const kind = this.found.kind(i);
       if (kind === FieldKind.object || lookup >= 0 || (kind === FieldKind.absent && path.length > 0)) continue;
       const into = formatPath(firstLeaf(this.all[i]!).path);
+      const { bytes, payloadStart, payloadEnd } = this.found;
       return kind === FieldKind.absent
-        ? errors.NOT_JSON({ into })
+        ? (depthError(bytes.subarray(payloadStart, payloadEnd)) ?? errors.NOT_JSON({ into }))
         : errors.NOT_AN_OBJECT({ into, at: formatPath(path) });
     }
     return undefined;

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
-import { type JsonValue, parseJson } from "@mqb/json";
+import { isLimitError, jsonErrors, type JsonValue, tryParse } from "@mqb/json";
 import {
   acceptMetadata,
   asBuffer,
@@ -23,13 +23,22 @@ const RAW_METADATA = new Map([["mq_bridge.original_format", "raw"]]);
 /** The nesting limit that MongoDB documents, less the envelope. */
 const MAX_DEPTH = 99;
 
-/** Returns `undefined` if the payload is not JSON that a document can hold. */
+/**
+ * Returns `undefined` if the payload is not JSON that a document can hold.
+ * @throws A `permanent` error if it is JSON that is too large to parse.
+ */
 export function parsePayload(payload: Uint8Array): JsonValue | undefined {
   try {
-    return parseJson(payload, { maxDepth: MAX_DEPTH, duplicateKeys: "reject" });
-  } catch {
-    return undefined;
+    return tryParse(payload, { maxDepth: MAX_DEPTH, duplicateKeys: "reject" });
+  } catch (error) {
+    if (isLimitError(error) && error.code === jsonErrors.TOO_DEEP.code) return undefined;
+    throw error;
   }
+}
+
+/** @throws A `permanent` error if the payload is JSON that nests too deeply for a document. */
+export function checkDepth(payload: Uint8Array): void {
+  tryParse(payload, { maxDepth: MAX_DEPTH });
 }
 
 /** The library parses the string form of a UUID several times slower. */

@@ -1,4 +1,4 @@
-import { doubleText, JsonNumber, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { doubleText, JsonNumber, type JsonValue, tryParse, writeJson } from "@mqb/json";
 import { batchStage, defineMiddleware, eachMessage, field, type Message, tryParseJson } from "@mqb/sdk";
 import { CHANGE_METADATA, readDateTime } from "@mqb/sdk/tables";
 import * as z from "zod";
@@ -44,7 +44,8 @@ function restore(message: Message, mode: Mode): Message {
   if (!annotations) return message.with({ metadata });
 
   const convert = (json: Uint8Array): Buffer | undefined => {
-    const document = parseIfJson(json);
+    // A step may have turned the document into text.
+    const document = tryParse(json);
     if (document === undefined) return undefined;
     return writeJson(withTypes(document, annotations, (value, type) => wrap(value, type, mode)));
   };
@@ -55,15 +56,6 @@ function restore(message: Message, mode: Mode): Message {
     if (json !== undefined) metadata[name] = convert(Buffer.from(json))?.toString() ?? json;
   }
   return message.with({ payload: convert(message.payload) ?? message.payload, metadata });
-}
-
-/** A step may have turned the document into text. */
-function parseIfJson(bytes: Uint8Array): JsonValue | undefined {
-  try {
-    return parseJson(bytes);
-  } catch {
-    return undefined;
-  }
 }
 
 /** A value that no longer fits its type, such as a masked date, stays as it is. */

@@ -1,4 +1,4 @@
-import { canonicalJson, isJsonArray, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { canonicalJson, isJsonArray, isJsonObject, isLimitError, type JsonValue, parseJson } from "@mqb/json";
 import {
   type ConnectorContext,
   errors,
@@ -72,6 +72,7 @@ export function openLookup(context: ConnectorContext<Config, MongoClient>): Writ
         const pipeline = rendered === undefined ? undefined : (toBson(parseJson(Buffer.from(rendered))) as Document[]);
         return { id: batch.id(index), pipeline };
       } catch (error) {
+        if (isLimitError(error)) throw error;
         const problem = error instanceof ConversionError ? error.reason : "it is not JSON; put string tokens in quotes";
         throw errors.REJECTED({ target, reason: `the query for this message is invalid: ${problem}` });
       }

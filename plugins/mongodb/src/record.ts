@@ -24,7 +24,7 @@ import { cellTypesOf, declareTypedCells, storedKindOf, warnOfMisfit } from "@mqb
 import { BSON, type Db, type MongoClient } from "mongodb";
 import { ColumnConverter } from "./columns.ts";
 import { type Config, collectionOf, type Format, formatOf, prefersRowKey, upsertsRows } from "./config.ts";
-import { parsePayload, uuidOf, wrap } from "./convert.ts";
+import { checkDepth, parsePayload, uuidOf, wrap } from "./convert.ts";
 import { nest } from "./nest.ts";
 import { readStoredTypes } from "./stored-types.ts";
 import { ConversionError, type Fields, toBson } from "./to-bson.ts";
@@ -322,10 +322,12 @@ export class WriteBuilder {
   }
 
   private document(message: Message, id: unknown, raw: JsonObject | undefined, columns: ColumnConverter): Fields {
-    if (!raw && this.context.config.on_non_object === "fail")
+    if (!raw && this.context.config.on_non_object === "fail") {
+      checkDepth(message.payload);
       throw new ConversionError(
         message.payload.length > 0 ? NOT_AN_OBJECT : `the payload is empty; ${TOMBSTONE_REMEDY}`,
       );
+    }
     if (!raw) return wrap(message, id, this.format, this.context.clock.now());
     return new Map([["_id", id], ...columns.toDocument(raw)]).set("_id", id);
   }

@@ -9,7 +9,14 @@ import {
   OmittedMetadata,
   templateParts,
 } from "@mqb/sdk";
-import { changeMode, checkUniqueId, isJsonObject, type JsonValue, parseJson, TOMBSTONE_REMEDY } from "@mqb/sdk/tables";
+import {
+  changeMode,
+  checkUniqueId,
+  isJsonObject,
+  type JsonValue,
+  parseJsonIfValid,
+  TOMBSTONE_REMEDY,
+} from "@mqb/sdk/tables";
 import type { Config } from "./config.ts";
 import type { Client } from "./connection.ts";
 import { KeyChanges } from "./key-changes.ts";
@@ -93,10 +100,6 @@ async function warnOfSharedKeys(context: ConnectorContext<Config, Client>): Prom
 }
 
 function membersOf(payload: Buffer): ReadonlyMap<string, JsonValue> | undefined {
-  try {
-    const json = parseJson(payload, { duplicateKeys: "reject" });
-    return isJsonObject(json) ? json : undefined;
-  } catch {
-    return undefined;
-  }
+  const json = parseJsonIfValid(payload, { duplicateKeys: "reject" });
+  return isJsonObject(json) ? json : undefined;
 }

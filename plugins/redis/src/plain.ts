@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { isJsonArray, isJsonObject, type JsonValue, parseJson, writeJson } from "@mqb/sdk/tables";
+import { isJsonArray, isJsonObject, parseJsonIfValid, writeJson } from "@mqb/sdk/tables";
 import { type Metadata, outgoingMetadata, PACKED_METADATA, SOURCE_PREFIX } from "@mqb/sdk";
 import {
   DOCUMENTED_ID,
@@ -66,12 +66,7 @@ type Member = readonly [...Pair, isJson?: boolean];
 
 /** @param wasEntry The payload may have the forms for binary values and repeated names. */
 function membersOf(payload: Buffer, wasEntry: boolean): Member[] | undefined {
-  let json: JsonValue;
-  try {
-    json = parseJson(payload, { duplicateKeys: "reject" });
-  } catch {
-    return undefined;
-  }
+  const json = parseJsonIfValid(payload, { duplicateKeys: "reject" });
   if (wasEntry && isJsonArray(json)) return parsePairs(payload);
   if (!isJsonObject(json)) return undefined;
   return Array.from(json, ([name, value]): Member => {

@@ -6,6 +6,7 @@ import {
   formatPath,
   isJsonArray,
   isJsonObject,
+  isLimitError,
   type JsonPath,
   type JsonValue,
   parseJson,
@@ -35,6 +36,7 @@ import {
 } from "@mqb/sdk";
 import { CHANGE_METADATA, readUnixTime, type TableDescription, type UnixTimeUnit } from "@mqb/sdk/tables";
 import {
+  compilePattern,
   declareFieldUses,
   expressionsOf,
   type FieldReference,
@@ -43,6 +45,7 @@ import {
   parseTemplate,
   payloadPart,
   templateReferences,
+  wildcardSource,
 } from "@mqb/sdk/unstable";
 import { toJsonValue } from "./config.ts";
 import { type Editor, followChanges, NeedsOmitted } from "./edit-changes.ts";
@@ -701,9 +704,12 @@ function createRenamer(renames: ReadonlyMap<string, string>): (message: Message)
 }
 
 /** `*` matches any characters. Only a pattern that starts with `mqb.src.` removes the position, which sinks may need. */
-function toKeyPattern(text: string): RegExp {
-  const source = text.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*");
-  return new RegExp(`^${text.startsWith(SOURCE_PREFIX) ? "" : "(?!mqb\\.src\\.)"}${source}$`, "s");
+function toKeyPattern(text: string): { test(key: string): boolean } {
+  if (!text.includes("*")) return { test: (key) => key === text };
+
+  const pattern = compilePattern(`^${wildcardSource(text)}$`);
+  const removesPosition = text.startsWith(SOURCE_PREFIX);
+  return { test: (key) => (removesPosition || !key.startsWith(SOURCE_PREFIX)) && pattern.test(key) };
 }
 
 function parse(payload: Uint8Array): JsonValue {
@@ -711,6 +717,7 @@ function parse(payload: Uint8Array): JsonValue {
     // A duplicate key would let a value escape redaction.
     return parseJson(payload, { duplicateKeys: "reject" });
   } catch (cause) {
+    if (isLimitError(cause)) throw cause;
     throw rejected("edit", "it requires a valid JSON payload", { cause });
   }
 }

@@ -1,7 +1,7 @@
-import { compileFields, type FieldFinder, FieldKind } from "@mqb/json";
+import { compileFields, type FieldFinder, FieldKind, isLimitError } from "@mqb/json";
 import { describeError, EMPTY_BATCH, isMqbError, Message, type MessageBatch } from "@mqb/sdk";
 import type { ByteSink, Evaluator, ExpressionCompiler } from "@mqb/sdk/unstable";
-import { type Failure, parseFailure } from "./failure.ts";
+import { describeLimit, type Failure, parseFailure } from "./failure.ts";
 
 const NOT_AN_OBJECT = "expression requires a structured JSON object payload";
 
@@ -53,6 +53,7 @@ export class ExpressionStage {
   }
 
   private failedWith(error: unknown, payload: Uint8Array): undefined {
+    if (isLimitError(error)) return this.fail(payload, describeLimit(error));
     return this.fail(payload, isNotAnObjectError(error) ? NOT_AN_OBJECT : describeError(error));
   }
 

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { isJsonObject, isLimitError, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
 import {
   batchStage,
   defineMiddleware,
@@ -121,6 +121,7 @@ function parseObject(payload: Uint8Array): JsonObject {
     const value = parseJson(payload);
     if (isJsonObject(value)) return value;
   } catch (error) {
+    if (isLimitError(error)) throw error;
     cause = error;
   }
   throw rejected("flatten", "it requires a JSON object", { cause });

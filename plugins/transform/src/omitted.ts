@@ -1,4 +1,4 @@
-import { isJsonArray, isJsonObject, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { isJsonArray, isJsonObject, type JsonObject, tryParse } from "@mqb/json";
 import type { Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 
@@ -24,13 +24,4 @@ export function setUnchanged(metadata: Map<string, string>, names: readonly stri
 export function fieldsOf(payload: Uint8Array): JsonObject {
   const value = tryParse(payload);
   return value !== undefined && isJsonObject(value) ? value : new Map();
-}
-
-/** Malformed JSON is reported by the stage or sink that needs it. */
-export function tryParse(json: Uint8Array): JsonValue | undefined {
-  try {
-    return parseJson(json);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,6 +1,5 @@
-import { isJsonArray } from "@mqb/json";
+import { isJsonArray, tryParse } from "@mqb/json";
 import { JSON_NULLS, type TableDescription } from "@mqb/sdk/tables";
-import { tryParse } from "./omitted.ts";
 
 /** Returns the output fields that are exact copies of an input field. The first one takes its place in a key. */
 export type Copies = (field: string) => readonly string[];

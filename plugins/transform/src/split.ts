@@ -1,4 +1,13 @@
-import { compileFields, FieldKind, isJsonArray, isJsonObject, type JsonPath, parseJson, parsePath } from "@mqb/json";
+import {
+  compileFields,
+  depthError,
+  FieldKind,
+  isJsonArray,
+  isJsonObject,
+  type JsonPath,
+  parsePath,
+  peekJson,
+} from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import {
   asBuffer,
@@ -17,6 +26,8 @@ import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
 
+const DEFAULT_MAX_PARTS = 100_000;
+
 const splitSchema = z
   .strictObject({
     path: field(z.string(), "$", {
@@ -30,7 +41,9 @@ const splitSchema = z
       description:
         "Split only a payload that is an array of objects or several JSON lines, and pass any other unchanged. A copy from a listener or broker into a table, a collection, an index, CSV or Parquet does this by itself.",
     }),
-    max_parts: field(integer(1, 2 ** 32 - 1), 100_000, { description: "A message with more items is rejected." }),
+    max_parts: field(integer(1, 2 ** 32 - 1), DEFAULT_MAX_PARTS, {
+      description: "A message with more items is rejected.",
+    }),
   })
   .meta({
     "x-mqb-order": NEEDS_JSON,
@@ -139,7 +152,7 @@ function stepsOf(path: string): JsonPath {
 
 /** Names the top-level arrays of a payload, for an error. */
 function arraysOf(payload: Uint8Array): string {
-  const row = parseJson(payload);
+  const row = peekJson(payload);
   const names = isJsonObject(row) ? [...row].filter(([, value]) => isJsonArray(value)).map(([name]) => name) : [];
   return names.length === 0 ? "" : `; a path can start with these arrays: ${names.slice(0, 10).join(", ")}`;
 }
@@ -163,14 +176,16 @@ function createSplitter({ path, keep_parent: keepParent, max_parts: maxParts, ro
       if (parts.length === maxParts) throw reject(`it has more than ${maxParts} items (max_parts)`);
       const part = keepParent ? Buffer.concat([...before, item, ...after]) : item;
       copiedBytes += part.length - item.length;
-      if (copiedBytes > MAX_EXPANDED_BYTES) throw reject("its parts would exceed 256 MiB with keep_parent");
+      if (copiedBytes > MAX_EXPANDED_BYTES)
+        throw reject(`its parts would exceed ${MAX_EXPANDED_BYTES} bytes with keep_parent`);
       parts.push(part);
     }
 
     /** `before` and `after` are the text of the parents around `json`. */
     function visit(json: Uint8Array, depth: number, before: Uint8Array[], after: Uint8Array[]): void {
       const fields = finders[depth];
-      if (fields && !fields.find(json, 0, json.length)) throw rejected("split", "it requires a valid JSON payload");
+      if (fields && !fields.find(json, 0, json.length))
+        throw depthError(json) ?? rejected("split", "it requires a valid JSON payload");
       if (fields && fields.kinds[0] !== FieldKind.absent) {
         const [start, end] = [fields.starts[0]!, fields.ends[0]!];
         visit(

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import { isJsonObject, type JsonObject, type JsonValue, tryParse, writeJson } from "@mqb/json";
 import type { Fields, FieldType } from "@mqb/parquet";
 import { batchOf, type MessageBatch } from "@mqb/sdk";
 import { type ChangeEvent, readChangeEvent } from "@mqb/sdk/tables";
@@ -40,17 +40,9 @@ export function addChangeColumns(row: JsonObject, event: ChangeEvent | undefined
 export function withChangeColumns(batch: MessageBatch): MessageBatch {
   return batchOf(
     Array.from(batch, (message) => {
-      const row = tryParse(message.payload);
+      const row = tryParse(message.payload, { duplicateKeys: "reject" });
       if (!isJsonObject(row)) return message;
       return message.with({ payload: writeJson(addChangeColumns(row, readChangeEvent(message.metadata))) });
     }),
   );
-}
-
-function tryParse(payload: Uint8Array): JsonValue {
-  try {
-    return parseJson(payload, { duplicateKeys: "reject" });
-  } catch {
-    return null;
-  }
 }

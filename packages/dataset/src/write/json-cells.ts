@@ -1,4 +1,4 @@
-import { compileBatchFields, FieldKind, spliceFields, tryParse } from "@mqb/json";
+import { compileBatchFields, FieldKind, isValidJson, spliceFields } from "@mqb/json";
 import { batchOf, type Message, type MessageBatch, type OpenContext, type Publisher, wrapPublisher } from "@mqb/sdk";
 import { CHANGE_METADATA, JSON_NULLS, type TableDescription } from "@mqb/sdk/tables";
 
@@ -36,7 +36,7 @@ function quoterFor(tables: readonly TableDescription[]): (batch: MessageBatch) =
     fields.select(batch, index);
     const edits = columns.flatMap(({ table, name }, field) => {
       const text = fields.kind(field) === FieldKind.string ? fields.text(field) : undefined;
-      if (text == null || tryParse(Buffer.from(text)) === undefined) return [];
+      if (text == null || !isValidJson(Buffer.from(text))) return [];
       if (tables.length > 1 && batch.metadata(index).get(CHANGE_METADATA.table) !== table) return [];
       return [{ path: [name], value: Buffer.from(JSON.stringify(JSON.stringify(text))) }];
     });

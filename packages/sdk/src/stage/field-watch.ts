@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import {
   type FieldReference,
   type MaybePromise,
@@ -9,7 +8,7 @@ import {
   sessionKey,
   type TableDescription,
 } from "@mqb/core/plugin";
-import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, parseJson } from "@mqb/json";
+import { compileBatchFields, FieldKind, formatPath, isJsonObject, type JsonValue, peekJson } from "@mqb/json";
 import { CHANGE_METADATA } from "../tables/changes/change-event.ts";
 import { fieldErrors } from "../errors.ts";
 import { findBitColumn } from "./bit-columns.ts";
@@ -316,7 +315,7 @@ export class FieldWatch {
       if (operation === "delete" || operation === "truncate") continue;
       if (payload.length === 0 || this.count++ >= SAMPLE_SIZE) continue;
       for (const key of batch.metadata(index).keys()) addName(this.keys, key);
-      this.addFields(tryParse(payload), []);
+      this.addFields(peekJson(payload), []);
     }
   }
 
@@ -385,12 +384,4 @@ function addName(names: Set<string>, name: string): void {
 
 function list(names: ReadonlySet<string>): string {
   return [...[...names].slice(0, MAX_LISTED), ...(names.size > MAX_LISTED ? ["…"] : [])].join(", ") || "none";
-}
-
-function tryParse(payload: Uint8Array): JsonValue | undefined {
-  try {
-    return isUtf8(payload) ? parseJson(payload) : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, type Clock, freshId, type MessageBatch, MqbError, SENDER_PREFIX } from "@mqb/core/plugin";
-import { type BatchFields, compileBatchFields, dottedPath, FieldKind, tryParse } from "@mqb/json";
+import { type BatchFields, compileBatchFields, depthError, dottedPath, FieldKind, isValidJson } from "@mqb/json";
 import { errors } from "../errors.ts";
 import { templateErrors } from "./errors.ts";
 import { type Encoder, encodersOf, syntaxOf, type TemplateSyntax } from "./escaping.ts";
@@ -79,7 +79,8 @@ export class Template {
 
   /**
    * Renders the message at `index`. Missing and null values become empty strings, or `null` with `| json`.
-   * @throws A `permanent` error if an inserted part of the payload is not valid UTF-8, or a value does not fit into JSON or XML.
+   * @throws A `permanent` error if an inserted part of the payload is not valid UTF-8, the payload nests too deeply,
+   * or a value does not fit into JSON or XML.
    */
   render(batch?: MessageBatch, index = 0): string {
     if (batch) this.fields?.select(batch, index);
@@ -87,8 +88,7 @@ export class Template {
     for (let i = 0; i < this.segments.length; i++) {
       const segment = this.segments[i]!;
       const part = typeof segment === "string" ? segment : this.value(segment, i, batch, index);
-      if (part === undefined && batch && this.isBinary(segment as Token, i, batch, index))
-        throw templateErrors.INVALID_UTF8({});
+      if (part === undefined && batch) this.checkAbsent(segment as Token, i, batch, index);
       text += part ?? ((segment as Token).filter === "json" ? "null" : "");
     }
     return text;
@@ -139,6 +139,9 @@ export class Template {
       new MqbError(errors.REJECTED.code, "permanent", `${target} ${text}`, { subject: target, ...(hint && { hint }) });
 
     this.fields?.select(batch, index);
+    const tooDeep = this.depthError(batch, index);
+    if (tooDeep) return tooDeep;
+
     for (const [i, segment] of this.segments.entries()) {
       if (typeof segment === "string") continue;
       const { source } = segment;
@@ -153,6 +156,18 @@ export class Template {
       return fail(`needs the ${kind} "${name}" for ${purpose}, but ${problem}`, hint);
     }
     return fail(`needs text for ${purpose}, but the message has a value that is not valid UTF-8`);
+  }
+
+  /** Throws if a value only seems to be missing, because it cannot be read. */
+  private checkAbsent(token: Token, segment: number, batch: MessageBatch, index: number): void {
+    if (this.isBinary(token, segment, batch, index)) throw templateErrors.INVALID_UTF8({});
+
+    const tooDeep = token.source.from === "payload" && this.depthError(batch, index);
+    if (tooDeep) throw tooDeep;
+  }
+
+  private depthError(batch: MessageBatch, index: number): MqbError | undefined {
+    return this.fields?.root(index) === FieldKind.absent ? depthError(batch.payload(index)) : undefined;
   }
 
   private problemOf(token: Token, segment: number, batch: MessageBatch, index: number): string {
@@ -236,7 +251,11 @@ function payloadText(payload: Buffer, filter: Token["filter"]): string | undefin
   if (!isUtf8(payload)) return undefined;
 
   const text = payload.toString("utf8");
-  return filter === "json" && tryParse(payload) === undefined ? JSON.stringify(text) : text;
+  if (filter !== "json" || isValidJson(payload)) return text;
+
+  const tooDeep = depthError(payload);
+  if (tooDeep) throw tooDeep;
+  return JSON.stringify(text);
 }
 
 /** Up to three keys that end with the words of `name`, as `mqb.src.mqtt_topic` does with `topic` and `mqtt.topic`. */

@@ -1,4 +1,4 @@
-import { parseJson } from "@mqb/json";
+import { isLimitError, parseJson } from "@mqb/json";
 import { unreadableValue } from "../errors.ts";
 import { fromJson, toJson, type Value } from "../value.ts";
 import type { Call, CallSite, ZenFunction } from "./arguments.ts";
@@ -24,7 +24,8 @@ function prepareParseJson({ names: [name = "the argument of parseJson"] }: CallS
     steps.stepText(text.length);
     try {
       return fromJson(parseJson(Buffer.from(text)));
-    } catch {
+    } catch (error) {
+      if (isLimitError(error)) throw error;
       throw unreadableValue(`${name} is not valid JSON`);
     }
   };

@@ -1,5 +1,5 @@
 /** Builds request bodies that differ from the payload: templates, forms, and several messages in one request. */
-import { isJsonArray, isJsonObject, type JsonValue, tryParse } from "@mqb/json";
+import { isJsonArray, isJsonObject, isValidJson, type JsonValue, peekJson, tryParse } from "@mqb/json";
 import { textOf } from "@mqb/net/http-client";
 import { asBuffer, type Clock, errors, type MessageBatch, Template } from "@mqb/sdk";
 import type { HttpConfig } from "../config.ts";
@@ -54,7 +54,7 @@ export function compileBodies(config: HttpConfig, target: string, clock: Clock):
       if (template && rendered === undefined) throw template.missingValue(batch, index, target, "its body");
       const body = rendered === undefined ? batch.payload(index) : Buffer.from(rendered);
       if (isForm || (format == null && !isJson)) return body;
-      const json = tryParse(body);
+      const json = readBody(body, format);
       if (json === undefined && format === "form" && FORM_START.test(asBuffer(body).toString("latin1", 0, 200)))
         return body;
       // The template may contain a credential, so the error does not quote the body.
@@ -69,6 +69,12 @@ export function compileBodies(config: HttpConfig, target: string, clock: Clock):
       return Buffer.concat([...items, Buffer.from(end)]);
     },
   };
+}
+
+/** Parses a body only if `format` rewrites it. Any other valid body is sent as it is, so null stands for its value. */
+function readBody(body: Uint8Array, format: string | null | undefined): JsonValue | undefined {
+  const isRewritten = format === "form" || format === "ndjson";
+  return !isRewritten && isValidJson(body) ? null : tryParse(body);
 }
 
 /** The start of a body selects its default content type, so it also selects the escaping. */
@@ -89,9 +95,9 @@ function pairsOf(name: string, value: JsonValue): [string, string][] {
 /** Returns the failure that a successful response reports. A field `error` alone, or one that the request has too, is data. */
 export function failureIn(body: Uint8Array, request: Uint8Array): string | undefined {
   const bytes = asBuffer(body);
-  const json = bytes.includes("false") || bytes.includes('"errors"') ? tryParse(body) : undefined;
+  const json = bytes.includes("false") || bytes.includes('"errors"') ? peekJson(body) : undefined;
   if (!isJsonObject(json) || json.has("id")) return undefined;
-  const sent = tryParse(request);
+  const sent = peekJson(request);
   const own = (name: string): JsonValue | undefined => {
     const value = json.get(name);
     const isEcho = value !== undefined && isJsonObject(sent) && textOf([sent.get(name) ?? null]) === textOf([value]);

@@ -5,6 +5,7 @@ import {
   type JsonObject,
   type JsonValue,
   parseJson,
+  ValueCounter,
   writeJson,
 } from "@mqb/json";
 import { asBuffer } from "@mqb/sdk";
@@ -46,10 +47,12 @@ type Wrapped = Readonly<Record<string, never>>;
 export function avroCodec(schema: RegisteredSchema): Codec {
   const compiler = new Compiler();
   let remainingItems = 0;
-  const typeHook = limitItems((count) => {
+  let values = new ValueCounter();
+  const typeHook = limitItems((count, valuesPerItem) => {
     remainingItems -= count;
     // Negated, so that NaN fails too.
     if (!(remainingItems >= 0)) throw new Error("an array or map has more items than the message can hold");
+    values.add(count * valuesPerItem);
   });
   const options = { registry: {}, wrapUnions: true, typeHook };
   const compile = (text: string) => {
@@ -64,6 +67,7 @@ export function avroCodec(schema: RegisteredSchema): Codec {
   return {
     decode(body) {
       remainingItems = body.length + MAX_EMPTY_ITEMS;
+      values = new ValueCounter();
       const value: unknown = isBare ? asBuffer(body) : type.fromBuffer(asBuffer(body));
       return { json: writeJson(node.read(value as never)), type: recordName };
     },

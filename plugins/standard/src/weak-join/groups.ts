@@ -1,4 +1,4 @@
-import { compileFields, parseJson, writeJson } from "@mqb/json";
+import { compileFields, isLimitError, isValidJson, jsonErrors, parseJson, writeJson } from "@mqb/json";
 import { asBuffer, Message } from "@mqb/sdk";
 import type { PendingBatch } from "./commit-tracker.ts";
 import type { WeakJoinSettings } from "./config.ts";
@@ -139,6 +139,7 @@ export class Groups {
   }
 }
 
+const SPACE = 0x20;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
@@ -179,8 +180,11 @@ export class Joiner {
 function toSingleLine(json: Uint8Array): Uint8Array | undefined {
   try {
     return writeJson(parseJson(json));
-  } catch {
-    return undefined;
+  } catch (error) {
+    const isTooLarge = isLimitError(error) && error.code !== jsonErrors.TOO_DEEP.code;
+    if (!isTooLarge || !isValidJson(json)) return undefined;
+    // Valid JSON has line breaks only between tokens.
+    return json.map((byte) => (byte === LINE_FEED || byte === CARRIAGE_RETURN ? SPACE : byte));
   }
 }
 

@@ -1,5 +1,13 @@
 import { isUtf8 } from "node:buffer";
-import { isJsonObject, type JsonObject, type JsonValue, jsonEquals, parseJson, writeJson } from "@mqb/json";
+import {
+  isJsonObject,
+  isLimitError,
+  jsonEquals,
+  type JsonObject,
+  type JsonValue,
+  parseJson,
+  writeJson,
+} from "@mqb/json";
 import { asBuffer, type MessageBatch, type Metadata, type Rejection, type Stage, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
 import { BatchBuilder, BufferPool, ChangeStep, GrowingBuffer, isSlabUtf8 } from "@mqb/sdk/unstable";
@@ -148,6 +156,7 @@ function readRow(payload: Uint8Array): JsonObject {
   try {
     row = parseJson(payload, { duplicateKeys: "reject" });
   } catch (error) {
+    if (isLimitError(error)) throw error;
     cause = error;
   }
   if (row !== undefined && isJsonObject(row)) return row;

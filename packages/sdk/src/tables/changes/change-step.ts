@@ -16,11 +16,11 @@ import {
 import {
   isJsonArray,
   isJsonObject,
+  jsonEquals,
   JsonNumber,
   type JsonObject,
   type JsonValue,
-  jsonEquals,
-  parseJson,
+  tryParse,
   writeJson,
 } from "@mqb/json";
 import { createHash } from "node:crypto";
@@ -106,7 +106,7 @@ export class ChangeStep {
     const omitted = event.metadata.get(CHANGE_METADATA.unchanged);
     const oldRow = omitted === undefined ? undefined : parseRowObject(event.metadata.get(CHANGE_METADATA.oldRow));
     const row = oldRow && parseRowObject(event.payload);
-    const names = row && tryParse(omitted);
+    const names = row && parseMetadata(omitted);
     if (!row || !names || !isJsonArray(names)) return event;
 
     const completed = new Map(row);
@@ -248,8 +248,8 @@ export class ChangeStep {
    * key, and mq-bridge writes the whole row into `postgres.key` with REPLICA IDENTITY FULL.
    */
   private revealsValue(header: string, event: Message, key: string | undefined): boolean {
-    const keyValues = scalarsOf(tryParse(key));
-    const values = scalarsOf(tryParse(header) ?? header).filter((value) => !keyValues.includes(value));
+    const keyValues = scalarsOf(parseMetadata(key));
+    const values = scalarsOf(parseMetadata(header) ?? header).filter((value) => !keyValues.includes(value));
     if (values.length === 0) return false;
 
     const before = scalarsOf(parseRowObject(event.payload));
@@ -303,10 +303,6 @@ function scalarsOf(value: JsonValue | undefined): string[] {
   return [...value.values()].flatMap(scalarsOf);
 }
 
-function tryParse(json: string | undefined): JsonValue | undefined {
-  try {
-    return json === undefined ? undefined : parseJson(Buffer.from(json));
-  } catch {
-    return undefined;
-  }
+function parseMetadata(json: string | undefined): JsonValue | undefined {
+  return json === undefined ? undefined : tryParse(Buffer.from(json));
 }

@@ -8,7 +8,7 @@ import {
   type OpenContext,
   type TableDescription,
 } from "@mqb/core/plugin";
-import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, jsonEquals, parseJson, writeJson } from "@mqb/json";
+import { isJsonObject, jsonEquals, JsonNumber, type JsonObject, type JsonValue, tryParse, writeJson } from "@mqb/json";
 import { CHANGE_METADATA, type ChangeEvent } from "./change-event.ts";
 import { errors } from "../../errors.ts";
 import { templateParts } from "../../template/parts.ts";
@@ -27,15 +27,14 @@ const PER_CHANGE: readonly MessagePart[] = [
   `metadata:${CHANGE_METADATA.position}`,
 ];
 
-/** Parses a payload, a key or an old row. Returns `undefined` if it is absent or not a JSON object. */
+/**
+ * Parses a payload, a key or an old row. Returns `undefined` if it is absent or not a JSON object.
+ * @throws A `permanent` error if the JSON exceeds a limit of `parseJson`.
+ */
 export function parseRowObject(json: Uint8Array | string | undefined): JsonObject | undefined {
   if (json === undefined) return undefined;
-  try {
-    const value = parseJson(typeof json === "string" ? Buffer.from(json) : json);
-    return isJsonObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParse(typeof json === "string" ? Buffer.from(json) : json);
+  return isJsonObject(value) ? value : undefined;
 }
 
 /**

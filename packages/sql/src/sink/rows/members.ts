@@ -1,4 +1,4 @@
-import { type BatchFields, compileBatchFields, FieldKind, readString } from "@mqb/json";
+import { type BatchFields, compileBatchFields, FieldKind, keyCountError, readString } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { MessageBatch } from "@mqb/sdk";
 import type { Kind } from "../../contract/statements.ts";
@@ -67,10 +67,11 @@ export class Members {
     return true;
   }
 
-  /** Returns false unless `bytes[start .. end)` is one JSON object. */
+  /** Returns false unless `bytes[start .. end)` is one JSON object whose keys fit into the heap. */
   read(bytes: Buffer, start: number, end: number): boolean {
     let at = skipJsonWhitespace(bytes, start, end);
     if (at >= end || bytes[at] !== OPEN_OBJECT) return false;
+    if (keyCountError(bytes, at, end)) return false;
     at = skipJsonWhitespace(bytes, at + 1, end);
     const isEmpty = at < end && bytes[at] === CLOSE_OBJECT;
     const { keys } = this.shape;

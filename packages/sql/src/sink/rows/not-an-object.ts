@@ -1,4 +1,4 @@
-import { framingError } from "@mqb/json";
+import { depthError, framingError, keyCountError } from "@mqb/json";
 import type { MqbError } from "@mqb/sdk";
 import { TOMBSTONE_REMEDY } from "@mqb/sdk/tables";
 import { errors } from "../../errors.ts";
@@ -9,6 +9,9 @@ const ARRAY_HINT =
 
 /** The error for a payload whose fields cannot be read. */
 export function notAnObject(payload: Uint8Array): MqbError {
+  const pastLimit = depthError(payload) ?? keyCountError(payload);
+  if (pastLimit) return pastLimit;
+
   if (/^\s*\[\s*[{\]]/.test(String.fromCharCode(...payload.subarray(0, HEAD_BYTES))))
     return errors.NOT_AN_OBJECT({ what: "an array" }, { hint: ARRAY_HINT });
   if (payload.length > 0) return framingError(payload) ?? errors.NOT_AN_OBJECT({ what: "not a JSON object" });

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
-import { type BatchFields, compileBatchFields, dottedPath, FieldKind, framingError } from "@mqb/json";
+import { type BatchFields, compileBatchFields, depthError, dottedPath, FieldKind, framingError } from "@mqb/json";
 import { isJsonNull } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Bound, Encoder, Kind, PreparedInsert, ValueWriter } from "../../contract/statements.ts";
@@ -158,7 +158,8 @@ export class TokenValues {
     const { fields } = this;
     if (fields.root(index) === FieldKind.absent && this.warnings) {
       this.warnings.warn("messages whose payload is not JSON are rejected, because the statement binds payload fields");
-      throw framingError(batch.payload(index)) ?? errors.NOT_AN_OBJECT({ what: "not JSON" });
+      const payload = batch.payload(index);
+      throw framingError(payload) ?? depthError(payload) ?? errors.NOT_AN_OBJECT({ what: "not JSON" });
     }
     const field = this.fieldIndexes[token]!;
     if (fields.kind(field) === FieldKind.absent) {
