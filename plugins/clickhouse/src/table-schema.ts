@@ -1,11 +1,10 @@
-import { JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+import { JsonNumber, type JsonObject, type JsonValue, peekObject } from "@mqb/json";
 import { type ConnectorContext, errors, type MessageBatch, type MqbError, sessionKey } from "@mqb/sdk";
 import {
   type ChangeEvent,
   type ColumnDescription,
   type ColumnType,
   InferredType,
-  parseRowObject,
   readPrefix,
   sourceKey,
   stringRuleOf,
@@ -93,7 +92,7 @@ export class TableSchema {
     if (this.owned.has(name) || this.appliesChanges) return;
     const payloads = await readPrefix(this.context, batch);
     this.prefix = payloads.flatMap((payload) => {
-      const fields = parseRowObject(payload);
+      const fields = peekObject(payload);
       return fields?.size ? { fields } : [];
     });
   }

@@ -1,6 +1,5 @@
 import type { ColumnType, MessageBatch, OpenContext } from "@mqb/core/plugin";
-import type { JsonObject, JsonValue } from "@mqb/json";
-import { parseRowObject } from "../changes/document-key.ts";
+import { type JsonObject, type JsonValue, peekObject } from "@mqb/json";
 import { INFERRED_TYPES, InferredType, toInferredValue, valueFitsInferred } from "./inferred-type.ts";
 import { inferFields, MAX_FIELDS, readPrefix } from "./prefix.ts";
 import type { StoredType } from "./stored-type.ts";
@@ -36,7 +35,7 @@ export class CellTypes {
   /** Call it for each batch before `convert`. It infers the columns that are new, as in the first batch or the next file. */
   async prepare(context: Pick<OpenContext, "tables">, batch: MessageBatch): Promise<void> {
     if (batch.length === 0 || this.columns.size >= MAX_FIELDS) return;
-    const fields = [0, batch.length - 1].flatMap((index) => [...(parseRowObject(batch.payload(index))?.keys() ?? [])]);
+    const fields = [0, batch.length - 1].flatMap((index) => [...(peekObject(batch.payload(index))?.keys() ?? [])]);
     if (fields.every((name) => this.columns.has(name))) return;
 
     for (const [name, { type, fitsDouble }] of inferFields(await readPrefix(context, batch), "cells")) {

@@ -1,6 +1,6 @@
 /** Selects the messages from which the initial types are inferred, so that they depend neither on the sink nor on the batch size. */
 import type { MessageBatch, OpenContext, TableDescription } from "@mqb/core/plugin";
-import { parseRowObject } from "../changes/document-key.ts";
+import { peekObject } from "@mqb/json";
 import { InferredType, type StringRule } from "./inferred-type.ts";
 
 const PREFIX_MESSAGES = 10_000;
@@ -60,7 +60,7 @@ export async function readPrefix(context: Pick<OpenContext, "tables">, batch: Me
 export function inferFields(payloads: readonly Uint8Array[], rule: StringRule): Map<string, InferredType> {
   const types = new Map<string, InferredType>();
   for (const payload of payloads) {
-    for (const [name, value] of parseRowObject(payload) ?? []) {
+    for (const [name, value] of peekObject(payload) ?? []) {
       if (!types.has(name) && types.size < MAX_FIELDS) types.set(name, new InferredType(rule));
       types.get(name)?.addValue(value);
     }

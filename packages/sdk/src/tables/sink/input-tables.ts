@@ -1,6 +1,6 @@
 import type { MessageBatch, Metadata, OpenContext, TableDescription } from "@mqb/core/plugin";
+import { peekObject } from "@mqb/json";
 import { CHANGE_METADATA } from "../changes/change-event.ts";
-import { parseRowObject } from "../changes/document-key.ts";
 
 /** A change stream outlives `ALTER TABLE`, and a changed type does not show in the field names. */
 const MAX_AGE_MS = 5000;
@@ -50,7 +50,7 @@ export class InputTables {
     const { clock } = this.context;
     const cached = this.entries.get(table);
     const isTyped = !cached || (cached.description !== undefined && !cached.description.untyped);
-    const fields = isTyped ? [...(parseRowObject(payload)?.keys() ?? [])] : [];
+    const fields = isTyped ? [...(peekObject(payload)?.keys() ?? [])] : [];
     const isOld = cached && table !== undefined && clock.monotonic() - cached.loadedAt > MAX_AGE_MS;
     if (cached && !isOld && fields.every((name) => cached.known.has(name))) return;
     const [first, other] = await this.context.tables.describeInput(table);

@@ -3,7 +3,7 @@
  * Each throws an `InvalidValue` for a value that is not of its type.
  */
 import type { ColumnType } from "@mqb/core/plugin";
-import { Decimal, isJsonArray, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
+import { Decimal, isJsonArray, isLimitError, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
 import { formatIsoInstant, InvalidValue, parseDate, parseTime, parseTimestamp } from "./temporal.ts";
 
 /** Converts a payload value to the value of a sink. */
@@ -116,7 +116,7 @@ export function readJson(value: JsonValue, type: { readonly kind: string; readon
   try {
     return parseJson(Buffer.from(value));
   } catch (cause) {
-    throw new InvalidValue("it is not valid JSON", { cause });
+    throw new InvalidValue(isLimitError(cause) ? cause.message : "it is not valid JSON", { cause });
   }
 }
 
