@@ -1,5 +1,5 @@
 import { defineErrors, errorRow } from "@mqb/core/plugin";
-import { isRecordError } from "@mqb/kernel";
+import { isRecordError, MAX_JSON_DEPTH } from "@mqb/kernel";
 
 /** A file path with an optional byte offset. */
 interface FileLocation {
@@ -179,7 +179,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   CSV_TOO_DEEP: errorRow<Record<string, never>>({
     kind: "permanent",
     message: () =>
-      "the payload is nested too deeply for a CSV row, or has a key of more than 4096 bytes (with its parents)",
+      `the payload nests deeper than the limit of ${MAX_JSON_DEPTH} levels, or has a key of more than 4096 bytes (with its parents)`,
   }),
   CSV_NO_COLUMN: errorRow<{ keys: readonly string[]; columns: readonly string[] }>({
     kind: "permanent",

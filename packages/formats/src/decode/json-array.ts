@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { GrowingBuffer, slabBatch } from "@mqb/core/unstable";
+import { depthError } from "@mqb/json";
 import { formatErrors } from "../errors.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
 import type { DecodedBatch, DecoderOptions, RecordDecoder, Stamp } from "./decoder.ts";
@@ -175,7 +176,10 @@ export class JsonArrayDecoder implements RecordDecoder {
     const { bytes: out, length } = this.out;
     if (!isUtf8(out.subarray(itemStart, length)))
       throw formatErrors.JSON_NOT_UTF8({ source: this.options.source, offset: offsetAfter });
-    if (!isJson(out, itemStart, length, this.stack)) throw this.invalid(this.itemOffset, "this item is not valid JSON");
+    if (!isJson(out, itemStart, length, this.stack)) {
+      const reason = depthError(out.subarray(itemStart, length))?.message ?? "this item is not valid JSON";
+      throw this.invalid(this.itemOffset, reason);
+    }
     this.itemStart = length;
     return offsetAfter;
   }

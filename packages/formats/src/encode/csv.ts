@@ -1,6 +1,7 @@
 import type { Payloads } from "@mqb/codecs";
 import type { MessageBatch } from "@mqb/core/plugin";
 import { BufferPool } from "@mqb/core/unstable";
+import { keyCountError } from "@mqb/json";
 import { type CsvRejection, type CsvRows, csvHeaderRow, JsonToCsv, jsonColumns } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect } from "../csv-dialect.ts";
 import { formatErrors } from "../errors.ts";
@@ -72,6 +73,7 @@ export class CsvEncoder {
   /** @throws A `config` error if the configured columns cannot be written. */
   encode(batch: MessageBatch, target: CsvTarget): EncodedRows {
     const payloads = withJsonNulls(batch);
+    checkKeyCounts(payloads);
     let columns = target.columns ?? this.chooseColumns(payloads);
     if (columns === undefined) return { chunks: [], rejected: this.rejectAll(payloads), columns: undefined };
     let result = this.writer(columns).encode(payloads);
@@ -111,6 +113,7 @@ export class CsvEncoder {
   /** Returns the fields of the batch that have a value but no column. None if there are too many for one file. */
   newColumns(batch: MessageBatch, columns: readonly string[]): readonly string[] {
     const payloads = payloadsOf(batch);
+    checkKeyCounts(payloads);
     const known = new Set(columns);
     for (let index = 0; index < payloads.count; index++)
       for (const name of jsonColumns(payloadAt(payloads, index), this.nested, known, "omit") ?? []) known.add(name);
@@ -282,6 +285,14 @@ export class CsvEncoder {
       index,
       error: reasons.get(index) ?? keyError(payloadAt(payloads, index)),
     }));
+  }
+}
+
+/** The names of a record's keys are collected on the heap, so their number is checked first. */
+function checkKeyCounts({ bytes, starts, ends, count }: Payloads): void {
+  for (let index = 0; index < count; index++) {
+    const error = keyCountError(bytes, starts[index], ends[index]);
+    if (error) throw error;
   }
 }
 

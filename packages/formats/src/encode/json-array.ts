@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@mqb/core/plugin";
+import { depthError } from "@mqb/json";
 import { formatErrors } from "../errors.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
 import type { EncodedBatch, RecordEncoder, RejectedRecord } from "./encoder.ts";
@@ -18,7 +19,7 @@ export class JsonArrayEncoder implements RecordEncoder {
     for (let index = 0; index < batch.length; index++) {
       const payload = batch.payload(index);
       if (!isUtf8(payload) || !isJson(payload, 0, payload.length, this.stack)) {
-        rejected.push({ index, error: formatErrors.ITEM_NOT_JSON({}) });
+        rejected.push({ index, error: depthError(payload) ?? formatErrors.ITEM_NOT_JSON({}) });
         continue;
       }
       if (length > 0) out[length++] = 0x2c;

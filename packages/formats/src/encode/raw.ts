@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { asBuffer, batchOf, type MessageBatch, type Metadata, type Slab } from "@mqb/core/plugin";
 import { BufferPool } from "@mqb/core/unstable";
+import { isValidJson } from "@mqb/json";
 import { joinRanges } from "@mqb/kernel";
 import { describeDelimiter } from "../delimiter.ts";
 import { formatErrors } from "../errors.ts";
@@ -104,7 +105,7 @@ function withSingleLineJson(batch: MessageBatch): MessageBatch {
       if (!hasLineBreak(payload)) return message;
       if (isJsonLines(message.metadata) && isUtf8(payload))
         return message.with({ payload: Buffer.from(payload.toString().trimEnd()) });
-      if (!isJson(payload)) return message;
+      if (!isValidJson(payload)) return message;
       // Valid JSON has line breaks only between tokens, so values remain byte for byte the same.
       return message.with({ payload: Buffer.from(payload.toString().replace(/[\r\n][\r\n\t ]*/g, "")) });
     }),
@@ -125,15 +126,6 @@ function hasLineBreaks(batch: MessageBatch): boolean {
 
 function hasLineBreak(payload: Buffer): boolean {
   return payload.includes(LF) || payload[payload.length - 1] === CR;
-}
-
-function isJson(payload: Buffer): boolean {
-  try {
-    JSON.parse(payload.toString());
-    return isUtf8(payload);
-  } catch {
-    return false;
-  }
 }
 
 /** The delimited payloads as contiguous runs, or undefined if there would be too many. */

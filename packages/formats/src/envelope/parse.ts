@@ -120,8 +120,18 @@ function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<str
 
 /** Decodes a JSON array of integers from 0 to 255. Returns undefined for any other array. */
 function byteArray(json: Buffer): Buffer | undefined {
-  const text = json.toString("latin1");
-  if (!/^\[(?:[\s\d,])*\]$/.test(text)) return undefined;
-  const numbers = JSON.parse(text) as number[];
-  return numbers.every((number) => number <= 255) ? Buffer.from(numbers) : undefined;
+  // The array is valid JSON. `JSON.parse` would need eight bytes of heap for each of its items.
+  const bytes = Buffer.allocUnsafe(json.length >> 1);
+  let length = 0;
+  let number = -1;
+  for (let at = 1; at < json.length; at++) {
+    const byte = json[at]!;
+    if (byte >= 48 && byte <= 57) number = Math.max(number, 0) * 10 + byte - 48;
+    else if (number > 255 || (byte > 32 && byte !== 44 && byte !== 93)) return undefined;
+    else if (number >= 0) {
+      bytes[length++] = number;
+      number = -1;
+    }
+  }
+  return bytes.subarray(0, length);
 }
