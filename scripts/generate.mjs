@@ -13,6 +13,7 @@ import { copyPage } from "./generate/copy-page.mjs";
 import { errorPage } from "./generate/error-page.mjs";
 import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
+import { limitsPage } from "./generate/limits-page.mjs";
 import { pluginManifest } from "./generate/manifest.mjs";
 import { NIGHTLY_PAGE, nightlyPage } from "./generate/nightly-page.mjs";
 import { Outputs, read } from "./generate/outputs.mjs";
@@ -99,6 +100,7 @@ async function reference(outputs, plugins, configuration) {
   const pages = new Map([
     ["errors.md", errorPage(errors, await problemCodes(packages.filter(isPublic)))],
     ["control-metadata.md", controlMetadataPage(plugins)],
+    ["limits.md", limitsPage()],
     ["copy-sources.md", await copyPage(plugins)],
     ["cli.md", await commandPage()],
     ["configuration.md", configurationPage(configuration)],

@@ -74,6 +74,7 @@ function referenceIndex(plugins) {
 - [The command line](cli.md): commands, flags, exit codes and environment variables
 - [Shared options](${SHARED_PAGE}), such as TLS, CSV and SQL
 - [Errors](errors.md), by code
+- [Limits](limits.md) on messages, files, requests and the configuration
 - [What \`mqb copy\` does to its source](copy-sources.md)
 - [Control metadata](control-metadata.md)
 - [Database types](../types/README.md)

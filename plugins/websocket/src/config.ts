@@ -5,6 +5,8 @@ import { field, integer, milliseconds, trustMetadataField } from "@mqb/sdk";
 import * as z from "zod";
 import { REMOTE_URL } from "./address.ts";
 
+const DEFAULT_MAX_MESSAGE_BYTES = 64 * 1024 * 1024;
+
 const input = { "x-mqb-side": "input" } as const;
 const CREDENTIALS_ERROR = "expected a list of two strings: [user, password]";
 
@@ -105,7 +107,7 @@ const options = z.strictObject({
   max_connections: integer(1)
     .nullish()
     .meta({ ...input, description: "Listener: maximum number of clients; further ones get 503. Default: no limit." }),
-  max_message_bytes: field(integer(1, 2 ** 30), 64 * 1024 * 1024, {
+  max_message_bytes: field(integer(1, 2 ** 30), DEFAULT_MAX_MESSAGE_BYTES, {
     ...input,
     description: "A larger incoming message closes the connection with code 1009.",
   }),
