@@ -33,18 +33,15 @@ describe("the messages of a copy", () => {
     expect(stdout).toMatch(/^copied 1 row in /);
   });
 
-  it("warn about a different CSV separator, which auto detects", async () => {
+  it("name a different CSV separator, which auto detects", async () => {
     writeFileSync(file("in.csv"), "a;b\n1;2\n");
     const invalid = await copy("file:in.csv?format=csv", "-?format=raw", "--drain");
-    expect(invalid).toMatchObject({ code: 0, stdout: '{"a;b":"1;2"}\n' });
-    expect(invalid.stderr).toMatch(
-      /warning: .*in\.csv: the header is one column, "a;b"; .*set csv\.separator to ";" or "auto"/,
-    );
+    expect(invalid).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("csv.separator=semicolon") });
     const right = await copy("in.csv?format=csv", "-?format=raw", "--drain");
     expect(right).toMatchObject({
       code: 0,
       stdout: '{"a":"1","b":"2"}\n',
-      stderr: expect.stringMatching(/^copied 1 row/),
+      stderr: expect.stringMatching(/^in\.csv: the separator is semicolon\ncopied 1 row/),
     });
   });
 

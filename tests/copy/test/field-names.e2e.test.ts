@@ -90,19 +90,21 @@ describe("the CSV files of a folder", () => {
     expect(lines).toEqual(['{"id":"1","email":"*****"}', '{"id":"2","email":"*****"}']);
   });
 
-  it.each(["Report,\nid,email\n2,tom@x\n", "2,tom@x\n3,eve@x\n"])(
-    "stop a copy if one starts without its header: %j",
-    async (text) => {
-      const { run } = await shellWith({ ...FIRST, "in/2.csv": text });
-      const result = await run("mqb copy in/ '-|edit?mask=email'");
-      expect(result).toMatchObject({
-        code: 1,
-        stdout: "",
-        stderr: expect.stringContaining("make the header the first line"),
-      });
-      expect(result.stderr).not.toContain("@");
-    },
-  );
+  it("are masked below a title", async () => {
+    const { succeed } = await shellWith({ ...FIRST, "in/2.csv": "Report,\nid,email\n2,tom@x\n" });
+    const { lines } = await succeed("mqb copy in/ '-|edit?mask=email'");
+    expect(lines).toEqual(['{"id":"1","email":"*****"}', '{"id":"2","email":"*****"}']);
+  });
+
+  it.each([
+    ["b,tom@x\nc,eve@x\n", "", "make the header the first line"],
+    ["2,tom@x\n3,eve@x\n", '{"id":"1","email":"*****"}\n', "in/2.csv: line 1 looks like a record"],
+  ])("stop a copy before one that starts without its header: %j", async (text, stdout, reason) => {
+    const { run } = await shellWith({ ...FIRST, "in/2.csv": text });
+    const result = await run("mqb copy in/ '-|edit?mask=email'");
+    expect(result).toMatchObject({ code: 1, stdout, stderr: expect.stringContaining(reason) });
+    expect(result.stderr).not.toContain("@");
+  });
 
   it("may be from before a named column was added", async () => {
     const { succeed } = await shellWith({ ...FIRST, "in/0.csv": "id\n0\n" });
