@@ -5,10 +5,18 @@ import { markLength } from "../text.ts";
 
 const ROWS_PER_TAKE = 4096;
 
-/** The column names in the first record of `head`, or undefined if it has no record. */
-export function parseHeader(csv: CsvSettings, delimiter: Uint8Array, head: Buffer): readonly string[] | undefined {
+/**
+ * The column names in the first record of `head`, or undefined if it has no record.
+ * @param isWhole Whether `head` is the whole file. Otherwise a record without a line break may continue.
+ */
+export function parseHeader(
+  csv: CsvSettings,
+  delimiter: Uint8Array,
+  head: Buffer,
+  isWhole: boolean,
+): readonly string[] | undefined {
   // mq-bridge does not add a missing final line break, so the header may end at the end of the data.
-  const [header] = readCsvRecords(head.subarray(markLength(head, true)), kernelDialect(csv, delimiter), true);
+  const [header] = readCsvRecords(head.subarray(markLength(head, true)), kernelDialect(csv, delimiter), isWhole);
   return header && uniqueNames(header.cells.map(({ value }) => value));
 }
 

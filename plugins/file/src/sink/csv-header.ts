@@ -11,11 +11,11 @@ export async function readHeader(path: string, settings: RecordSettings): Promis
   const { csv, delimiter } = settings;
   let head: Buffer;
   try {
-    head = await readHead(path, settings.packing);
+    head = await readHead(path, settings.packing, (bytes) => parseHeader(csv, delimiter, bytes, false) !== undefined);
   } catch (cause) {
     throw formatErrors.HEADER_UNREADABLE({ source: path, reason: reasonOf(cause) }, { cause });
   }
-  const cells = parseHeader(csv, delimiter, head);
+  const cells = parseHeader(csv, delimiter, head, head.length < MAX_HEADER_BYTES);
   if (cells === undefined) {
     throw formatErrors.HEADER_UNREADABLE({ source: path, reason: "no header row within its first MiB" });
   }
@@ -24,18 +24,29 @@ export async function readHeader(path: string, settings: RecordSettings): Promis
   throw formatErrors.HEADER_DIFFERS({ source: path, found: columns, wanted: csv.columns });
 }
 
-/** Returns the first decoded bytes of a file. */
-export function readHead(path: string, packing: Packing): Promise<Buffer> {
+/**
+ * Returns the first decoded bytes of a file, at most `MAX_HEADER_BYTES`.
+ * @param isEnough Ends the unpacking early, so that it does not reach a torn tail.
+ */
+export function readHead(
+  path: string,
+  packing: Packing,
+  isEnough: (head: Buffer) => boolean = () => true,
+): Promise<Buffer> {
   return withFile(path, async (fd) => {
     const unpacker = await openUnpacker(packing, path);
     if (!unpacker) return await readAt(fd, 0, MAX_HEADER_BYTES);
     try {
+      let head = Buffer.alloc(0);
       // A frame can only be decrypted as a whole, and the first one may be longer.
       for (let at = 0; ; at += MAX_HEADER_BYTES) {
         const bytes = await readAt(fd, at, MAX_HEADER_BYTES);
         unpacker.push(bytes);
-        const piece = await unpacker.pull();
-        if (piece || bytes.length < MAX_HEADER_BYTES || !packing.cipher) return piece ?? Buffer.alloc(0);
+        for (let piece = await unpacker.pull(); piece; piece = await unpacker.pull()) {
+          head = Buffer.concat([head, piece], Math.min(head.length + piece.length, MAX_HEADER_BYTES));
+          if (head.length === MAX_HEADER_BYTES || isEnough(head)) return head;
+        }
+        if (bytes.length < MAX_HEADER_BYTES || !packing.cipher) return head;
       }
     } finally {
       unpacker.close();
