@@ -7,11 +7,21 @@ export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from ".
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
-export { depthError, isLimitError, keyCountError, ValueCounter, VALUES_PER_CONTAINER } from "./limits.ts";
+export {
+  depthError,
+  type HeapLimits,
+  heapLimits,
+  isLimitError,
+  keyCountError,
+  ValueCounter,
+  VALUES_PER_CONTAINER,
+} from "./limits.ts";
 export { doubleText, JsonNumber, shortestFloat } from "./number.ts";
 export { isValidJson, type ParseOptions, parseJson, peekJson, peekObject, tryParse } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
+export { parsePlainJson, tryParseJson } from "./plain.ts";
 export { numberText, plainNumber, readString } from "./read.ts";
+export { partsOf, readByteArray, readStringBytes } from "./spans.ts";
 export { type FieldEdit, spliceFields } from "./splice.ts";
 export { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
 export { canonicalJson, jsonEquals, writeJson } from "./write.ts";

@@ -45,8 +45,8 @@ export {
   type MessageId,
   type Metadata,
   SOURCE_PREFIX,
-  tryParseJson,
 } from "@mqb/core/plugin";
+export { tryParseJson } from "@mqb/json";
 
 // Sources: a subscription, a polled queue, or a log with a stored position.
 export { checkpointKey, stateStorage, storedCheckpoint } from "./state/checkpoint.ts";

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { readBase64 } from "@mqb/sdk/tables";
+import { parsePlainJson } from "@mqb/sdk/unstable";
 import { checkName } from "./config.ts";
 
 /** A header value and its AMQP type. Scalars are text, so that JSON preserves them exactly. */
@@ -146,7 +147,7 @@ export function fieldToText([, value]: Field): string {
 /** The inverse of `fieldToText`, in amqplib's notation. Text that is not a value of the type remains a string. */
 export function textToHeader(type: string, text: string): unknown {
   try {
-    return toHeader([type, type === "array" || type === "table" ? JSON.parse(text) : text]);
+    return toHeader([type, type === "array" || type === "table" ? (parsePlainJson(text) as Field[1]) : text]);
   } catch {
     return text;
   }

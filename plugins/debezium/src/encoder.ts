@@ -1,4 +1,12 @@
-import { isJsonObject, JsonNumber, type JsonObject, type JsonValue, jsonEquals, parseJson } from "@mqb/json";
+import {
+  isJsonObject,
+  JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  jsonEquals,
+  parseJson,
+  parsePlainJson,
+} from "@mqb/json";
 import {
   batchOf,
   Message,
@@ -174,7 +182,7 @@ export class Encoder implements Stage {
     const { rows, schemas } = table;
     const { metadata } = input.message;
     const unchanged = (after && input.event.unchanged) ?? [];
-    const jsonNulls = JSON.parse(metadata.get(JSON_NULLS) ?? "[]") as string[];
+    const jsonNulls = parsePlainJson(metadata.get(JSON_NULLS) ?? "[]") as string[];
     const convert = (row: JsonObject) =>
       rows?.encode(row, unchanged, row === input.row ? jsonNulls : []) ?? new Map(row);
     const newRow = after && convert(after);

@@ -1,4 +1,12 @@
-import { compileFields, dottedPath, FieldKind, isJsonObject, type JsonObject, parseJson } from "@mqb/json";
+import {
+  compileFields,
+  dottedPath,
+  FieldKind,
+  isJsonObject,
+  type JsonObject,
+  parseJson,
+  parsePlainJson,
+} from "@mqb/json";
 import { asBuffer, type Metadata } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
 import { avroSchemaOf } from "@mqb/sdk/unstable";
@@ -37,7 +45,7 @@ export class RecordReader {
       return { value: objectIn(payload), schema: undefined };
     const text = asBuffer(payload).toString("utf8", starts[0], ends[0]);
     const value = objectIn(payload.subarray(starts[1], ends[1]));
-    return { value, schema: hasSchema ? schemas.ensure(text, () => JSON.parse(text) as Schema) : undefined };
+    return { value, schema: hasSchema ? schemas.ensure(text, () => parsePlainJson(text) as Schema) : undefined };
   }
 
   /** Returns the record's key, or `undefined` if the message has none in JSON. */

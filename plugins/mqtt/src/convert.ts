@@ -18,6 +18,7 @@ import {
   unpackMetadata,
 } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
+import { type Envelope, readEnvelope } from "@mqb/sdk/unstable";
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";
@@ -268,31 +269,20 @@ function correlationDataOf(metadata: Metadata): Buffer | undefined {
   return original?.toString() === text ? original : Buffer.from(text);
 }
 
-/** MQTT 3.1.1 has no properties, so mq-bridge wraps a message that has metadata in this JSON object. */
-const common = { message_id: z.guid(), metadata: z.record(z.string(), z.string()).optional() };
-const envelope = z.union([
-  z.strictObject({ ...common, payload: z.union([z.string(), z.array(z.int().min(0).max(255))]) }),
-  z.strictObject({ ...common, payload_base64: z.string() }),
-]);
+const uuid = z.guid();
 
-/** Only an exact envelope is unwrapped: an application's JSON that resembles one must not lose its other fields. */
-function parseEnvelope(payload: Buffer): z.output<typeof envelope> | undefined {
-  if (!payload.includes('"message_id"') || !isUtf8(payload)) return undefined;
-  // Validated but not copied by zod, which would omit the metadata key `__proto__`.
-  const json = tryParseJson(payload.toString()) as z.output<typeof envelope>;
-  return envelope.safeParse(json).success ? json : undefined;
+/** MQTT 3.1.1 has no properties, so mq-bridge wraps a message that has metadata in a JSON object. */
+function parseEnvelope(payload: Buffer): Envelope | undefined {
+  const envelope = payload.includes('"message_id"') ? readEnvelope(payload) : undefined;
+  return envelope && uuid.safeParse(envelope.id).success ? envelope : undefined;
 }
 
 function fromPayload(payload: Buffer, { format }: Config): Decoded {
-  const json = format === "raw" ? undefined : parseEnvelope(payload);
-  const inner = json && ("payload" in json ? Buffer.from(json.payload) : readBase64(json.payload_base64));
-  if (!json || !inner) return { payload, metadata: new Map() };
-  const pairs = Object.entries(json.metadata ?? {}).filter(([name]) => !isReserved(name));
-  return {
-    payload: inner,
-    metadata: new Map(pairs.map(([name, value]) => [name, String(value)])),
-    id: json.message_id,
-  };
+  const envelope = format === "raw" ? undefined : parseEnvelope(payload);
+  if (!envelope) return { payload, metadata: new Map() };
+
+  const pairs = Object.entries(envelope.metadata).filter(([name]) => !isReserved(name));
+  return { payload: envelope.payload, metadata: new Map(pairs), id: envelope.id };
 }
 
 function isReserved(name: string): boolean {

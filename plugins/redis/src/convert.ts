@@ -132,7 +132,7 @@ function readEnvelope(lastValue: (name: string) => Buffer | undefined, format: C
 }
 
 function parseNames(field: Buffer | undefined): ReadonlySet<unknown> | undefined {
-  const names = field && tryParseJson(field.toString());
+  const names = field && tryParseJson(field);
   return Array.isArray(names) ? new Set(names) : undefined;
 }
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { acceptMetadata, idFromText, Message, type MessageId, type Metadata, outgoingMetadata } from "@mqb/sdk";
-import { addReceivedHeader } from "@mqb/sdk/unstable";
+import { addReceivedHeader, parsePlainJson } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import type { WebSocketSettings } from "./config.ts";
 
@@ -63,11 +63,11 @@ export class LinkReader {
   /**
    * Returns the message that `data` completes, or `undefined` for a preamble.
    * @param own The listener's metadata, which takes precedence.
-   * @throws If a preamble is invalid.
+   * @throws If a preamble is invalid, or too large for the heap.
    */
   read(data: Buffer, own: Metadata): Message | undefined {
     const { preamble } = this;
-    this.preamble = preamble ? undefined : preambleSchema.parse(JSON.parse(data.toString()));
+    this.preamble = preamble ? undefined : preambleSchema.parse(parsePlainJson(data));
     if (!preamble) return undefined;
 
     const metadata = new Map<string, string>();

@@ -9,7 +9,7 @@ import {
   SOURCE_PREFIX,
   tryParseJson,
 } from "@mqb/sdk";
-import { readBase64 } from "@mqb/sdk/tables";
+import { heapLimits, isStringMap, isValidJson, partsOf, readEnvelope } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 
@@ -78,31 +78,30 @@ export function fromFrames(
   return source.length === 0 ? messages : messages.map((message) => message.with({ metadata: source }));
 }
 
-const stringMap = z.custom<Record<string, string>>(isStringMap);
-const base64 = z.string().transform(readBase64).pipe(z.instanceof(Buffer));
-const common = { message_id: z.string(), metadata: stringMap.optional() };
-/** Strict, so that an application's JSON that resembles a message does not lose its other fields. */
-const envelopes = z.array(
-  z.union([
-    z.strictObject({ ...common, payload: z.union([z.string(), z.array(z.int().min(0).max(255))]) }),
-    z.strictObject({ ...common, payload_base64: base64 }),
-  ]),
-);
+const OPEN_ARRAY = 0x5b;
+const SPACE = 0x20;
+/** A message with its payload and metadata takes as much heap as this many parsed values, and each entry one more. */
+const VALUES_PER_MESSAGE = 4;
 const uuid = z.guid();
 
 /**
- * Parses one message or an array of messages. Returns `undefined` for anything else.
+ * Parses one message or an array of messages. Returns `undefined` for anything else, and for more messages than the heap can hold.
  * @param isReply A reply is always an envelope. Elsewhere, an id that is not a UUID may be an application's field, which must not be hashed.
  */
 export function fromJson(frame: Buffer, isReply = false): Message[] | undefined {
-  const json = parseJson(frame);
-  const parsed = envelopes.safeParse(Array.isArray(json) ? json : [json]).data;
-  if (!isReply && parsed?.some(({ message_id }) => !uuid.safeParse(message_id).success)) return undefined;
+  const isList = frame.find((byte) => byte > SPACE) === OPEN_ARRAY && isValidJson(frame);
+  const messages: Message[] = [];
+  let values = 0;
+  for (const json of isList ? partsOf(frame) : [frame]) {
+    const envelope = readEnvelope(json);
+    if (!envelope || !(isReply || uuid.safeParse(envelope.id).success)) return undefined;
 
-  return parsed?.map((envelope) => {
-    const payload = "payload" in envelope ? Buffer.from(envelope.payload) : envelope.payload_base64;
-    return new Message(payload, toMetadata(envelope.metadata ?? {}), idFromText(envelope.message_id));
-  });
+    const metadata = toMetadata(envelope.metadata);
+    values += VALUES_PER_MESSAGE + metadata.size;
+    if (values > heapLimits().values) return undefined;
+    messages.push(new Message(envelope.payload, metadata, idFromText(envelope.id)));
+  }
+  return messages;
 }
 
 function parseMetadata(frame: Buffer): Metadata | undefined {
@@ -114,11 +113,6 @@ function toMetadata(json: Record<string, string>): Metadata {
   return new Map(Object.entries(json).filter(([name]) => !name.startsWith(SOURCE_PREFIX)));
 }
 
-function isStringMap(json: unknown): json is Record<string, string> {
-  if (typeof json !== "object" || json === null || Array.isArray(json)) return false;
-  return Object.values(json).every((value) => typeof value === "string");
-}
-
 function parseJson(frame: Buffer): unknown {
-  return isUtf8(frame) ? tryParseJson(frame.toString()) : undefined;
+  return isUtf8(frame) ? tryParseJson(frame) : undefined;
 }

@@ -158,7 +158,7 @@ export class BatchTokens implements TokenProvider {
 }
 
 function jsonFields(body: Buffer): (pointer: string | null | undefined) => unknown {
-  const json = tryParseJson(body.toString());
+  const json = tryParseJson(body);
   return (pointer) => (pointer == null ? undefined : resolvePointer(json, pointer));
 }
 

@@ -1,4 +1,5 @@
-import { type Metadata, type OpenContext, SOURCE_PREFIX, tryParseJson } from "@mqb/core/plugin";
+import { type Metadata, type OpenContext, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { tryParseJson } from "@mqb/json";
 
 /**
  * The header that carries the metadata which a transport would reject or alter. Its value is an ASCII-only JSON array.

@@ -1,4 +1,5 @@
-import { type ControlKey, type Metadata, type OpenContext, tryParseJson } from "@mqb/core/plugin";
+import type { ControlKey, Metadata, OpenContext } from "@mqb/core/plugin";
+import { tryParseJson } from "@mqb/json";
 import { changeErrors } from "../../errors.ts";
 
 /** Metadata keys of a change event. Every CDC source sets them in addition to its system-specific metadata. */

@@ -4,9 +4,8 @@ import {
   type OpenContext,
   sessionKey,
   type TableDescription,
-  tryParseJson,
 } from "@mqb/core/plugin";
-import { type BatchFields, compileBatchFields, FieldKind } from "@mqb/json";
+import { type BatchFields, compileBatchFields, FieldKind, tryParseJson } from "@mqb/json";
 import { CHANGE_METADATA } from "./change-event.ts";
 import { parseRowObject } from "./document-key.ts";
 

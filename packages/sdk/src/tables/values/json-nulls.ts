@@ -1,4 +1,5 @@
-import { type ControlKey, type Metadata, tryParseJson } from "@mqb/core/plugin";
+import type { ControlKey, Metadata } from "@mqb/core/plugin";
+import { tryParseJson } from "@mqb/json";
 
 /**
  * Metadata key with a JSON array of the columns that hold the JSON value `null`. A payload represents both that value

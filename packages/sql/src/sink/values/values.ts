@@ -1,4 +1,13 @@
-import { FieldKind, isJsonArray, JsonNumber, type JsonValue, parseJson, readString, writeJson } from "@mqb/json";
+import {
+  FieldKind,
+  isJsonArray,
+  isValidJson,
+  JsonNumber,
+  type JsonValue,
+  parseJson,
+  readString,
+  writeJson,
+} from "@mqb/json";
 import { DateTime, readDateTime } from "@mqb/sdk/tables";
 import type { Kind } from "../../contract/statements.ts";
 import type { Coercion, ColumnInfo } from "../../contract/table.ts";
@@ -445,13 +454,7 @@ function adaptJsonString(
 }
 
 function isJsonText(text: string): boolean {
-  if (!JSON_TEXT.test(text.trim())) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return JSON_TEXT.test(text.trim()) && isValidJson(Buffer.from(text));
 }
 
 export function stringField(text: string): Field {
