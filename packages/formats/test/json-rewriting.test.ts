@@ -19,7 +19,7 @@ describe("JSON normalization", () => {
     ['"\\u00fc\\/ \\n"', '"ü/ \\n"'],
     ["true", "true"],
   ])("%s becomes %s", (json, expected) => {
-    expect(rewriteJson(Buffer.from(json))).toBe(expected);
+    expect(rewriteJson(Buffer.from(json))?.toString()).toBe(expected);
   });
 
   it("is rejected where a string holds a lone surrogate", () => {

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA, SOURCE_PREFIX } from "@mqb/core/plugin";
+import { keyCountError, readByteArray, tryParseJson } from "@mqb/json";
 import { readBase64 } from "@mqb/sdk/tables";
 import { PAYLOAD_BYTES } from "../format.ts";
 import { hasLoneSurrogate, parseString, rewriteJson } from "../json/compact.ts";
@@ -64,8 +65,8 @@ function readId(json: Buffer): MessageId | undefined {
     return text === undefined ? undefined : idFromText(text);
   }
   if (json[0] === 123) {
-    const id = JSON.parse(json.toString()) as { $oid?: unknown };
-    const oid = id.$oid;
+    const id = tryParseJson(json) as { $oid?: unknown } | undefined;
+    const oid = id?.$oid;
     return typeof oid === "string" && /^[0-9a-f]{24}$/i.test(oid) ? idFromBigInt(BigInt(`0x${oid}`)) : undefined;
   }
   const text = json.toString("latin1");
@@ -76,7 +77,7 @@ function readId(json: Buffer): MessageId | undefined {
 
 /** Accepts only string values. Source positions are dropped. */
 export function readMetadata(json: Buffer): Map<string, string> | undefined {
-  if (json[0] !== 123) return undefined;
+  if (json[0] !== 123 || keyCountError(json)) return undefined;
   const pairs = new Map<string, string>();
   // JSON.parse would hide duplicate keys and reorder integer keys.
   const end = json.length;
@@ -103,7 +104,7 @@ function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<str
   const json = payload!;
   const marked = metadata.get(PAYLOAD_BYTES) === "1";
   if (json[0] === 91 && (marked || format !== "json")) {
-    const bytes = byteArray(json);
+    const bytes = readByteArray(json);
     if (bytes !== undefined) {
       if (marked) metadata.delete(PAYLOAD_BYTES);
       return bytes;
@@ -114,24 +115,5 @@ function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<str
     const text = JSON.parse(json.toString()) as string;
     return hasLoneSurrogate(text) ? undefined : Buffer.from(text);
   }
-  const text = rewriteJson(json);
-  return text === undefined ? undefined : Buffer.from(text);
-}
-
-/** Decodes a JSON array of integers from 0 to 255. Returns undefined for any other array. */
-function byteArray(json: Buffer): Buffer | undefined {
-  // The array is valid JSON. `JSON.parse` would need eight bytes of heap for each of its items.
-  const bytes = Buffer.allocUnsafe(json.length >> 1);
-  let length = 0;
-  let number = -1;
-  for (let at = 1; at < json.length; at++) {
-    const byte = json[at]!;
-    if (byte >= 48 && byte <= 57) number = Math.max(number, 0) * 10 + byte - 48;
-    else if (number > 255 || (byte > 32 && byte !== 44 && byte !== 93)) return undefined;
-    else if (number >= 0) {
-      bytes[length++] = number;
-      number = -1;
-    }
-  }
-  return bytes.subarray(0, length);
+  return rewriteJson(json);
 }

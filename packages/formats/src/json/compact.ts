@@ -1,5 +1,7 @@
 import { skipSpace, skipString, skipValue } from "./scan.ts";
 
+const PIECE_LENGTH = 64 * 1024;
+
 /** Removes the whitespace between tokens. `bytes` must be valid JSON. */
 export function compactJson(bytes: Buffer): Buffer {
   const out = Buffer.allocUnsafe(bytes.length);
@@ -16,9 +18,16 @@ export function compactJson(bytes: Buffer): Buffer {
  * Normalizes JSON as mq-bridge does: no whitespace, minimal escapes, and the shortest exact form of each number
  * (`12.50` -> `12.5`, `1E2` -> `100.0`). Returns undefined if a string contains a lone surrogate.
  */
-export function rewriteJson(bytes: Buffer): string | undefined {
+export function rewriteJson(bytes: Buffer): Buffer | undefined {
+  const pieces: Buffer[] = [];
   let text = "";
   for (let at = skipSpace(bytes, 0, bytes.length); at < bytes.length; at = skipSpace(bytes, at, bytes.length)) {
+    // Move the text off the heap, where each appended token takes 32 bytes.
+    if (text.length > PIECE_LENGTH) {
+      pieces.push(Buffer.from(text));
+      text = "";
+    }
+
     const byte = bytes[at]!;
     if (byte === 34) {
       const end = skipString(bytes, at, bytes.length);
@@ -35,7 +44,7 @@ export function rewriteJson(bytes: Buffer): string | undefined {
       at++;
     }
   }
-  return text;
+  return Buffer.concat([...pieces, Buffer.from(text)]);
 }
 
 /** Parses a quoted JSON string. Returns undefined if it contains a lone surrogate. */
