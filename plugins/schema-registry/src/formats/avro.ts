@@ -18,6 +18,7 @@ import type { Codec } from "./codec.ts";
 
 /** Items can be zero bytes long, so the size of a message does not bound their number. */
 const MAX_EMPTY_ITEMS = 100_000;
+const TOO_MANY_ITEMS = `an array or map has more items than the message can hold; the limit for empty items is ${MAX_EMPTY_ITEMS}`;
 const NO_ATTRIBUTES: JsonObject = new Map();
 
 const LONG = avro.types.LongType.__with({
@@ -51,7 +52,7 @@ export function avroCodec(schema: RegisteredSchema): Codec {
   const typeHook = limitItems((count, valuesPerItem) => {
     remainingItems -= count;
     // Negated, so that NaN fails too.
-    if (!(remainingItems >= 0)) throw new Error("an array or map has more items than the message can hold");
+    if (!(remainingItems >= 0)) throw new Error(TOO_MANY_ITEMS);
     values.add(count * valuesPerItem);
   });
   const options = { registry: {}, wrapUnions: true, typeHook };
