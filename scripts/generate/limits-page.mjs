@@ -7,12 +7,13 @@ const RAISE_HEAP = "[a larger heap](#the-heap)";
 
 /**
  * docs/reference/limits.md. To add a limit, add a row here, and a case with the same name to
- * tests/operations/test/limits/cases.ts.
+ * tests/operations/test/limits.
  */
 export function limitsPage() {
   const json = constantsOf("packages/json/src/limits.ts");
   const perValue = json("HEAP_BYTES_PER_VALUE");
   const perByte = json("HEAP_BYTES_PER_BYTE");
+  const kafkaRatio = constant("plugins/kafka/src/source/fetcher.ts", "MAX_COMPRESSION_RATIO");
   const heaps = [256, 1024, 4096].map((mebibytes) => mebibytes * 1024 ** 2);
 
   return `${paragraphs([
@@ -87,7 +88,8 @@ export function limitsPage() {
       heaps.map((heap) => [size(heap), count(heap / perValue), `${Math.floor(heap / perByte / 1024 ** 2)} MiB`]),
     ),
     "A route that only passes payloads on parses nothing, and a filter parses only the arrays and objects that it names.",
-    section("Files", "A file beyond one of these stops its source.", [
+    `In the metadata of an envelope, in a WebSocket link's preamble and in JSON in a header, each value counts as ${constant("packages/json/src/plain.ts", "VALUES_PER_ITEM")}. So does each message of a\nZeroMQ frame. Beyond the limit, an envelope is delivered as it is, a link is closed, and a header stays text. The payload of an MQTT or ZeroMQ envelope has no limit.`,
+    section("Files", "A file beyond one of these stops its source or target.", [
       [
         "Record of a file",
         size(constant("plugins/file/src/config.ts", "DEFAULT_MAX_MESSAGE")),
@@ -99,6 +101,11 @@ export function limitsPage() {
         size(constant("packages/formats/src/config.ts", "MAX_FIELD_BYTES")),
         "one cell",
         "`csv.max_field_bytes`",
+      ],
+      [
+        "Header of a CSV file",
+        size(constant("plugins/file/src/config.ts", "MAX_HEADER_BYTES")),
+        "a file that is continued at a stored offset, or appended to. The lines above the header count too",
       ],
       [
         "Window of zstd",
@@ -190,8 +197,9 @@ export function limitsPage() {
         ],
         [
           "Kafka record batch",
-          size(constant("plugins/kafka/src/wire/codecs.ts", "MAX_DECOMPRESSED_BYTES")),
-          "one compressed batch",
+          size(kafkaRatio * constant("plugins/kafka/src/options/consumer.ts", "DEFAULT_PARTITION_BYTES")),
+          `one compressed batch. The limit is ${kafkaRatio} times the fetch size, and at most ${size(constant("plugins/kafka/src/wire/codecs.ts", "MAX_DECOMPRESSED_BYTES"))}`,
+          "`max.partition.fetch.bytes`",
         ],
         [
           "Row group of a Parquet file",
@@ -201,7 +209,7 @@ export function limitsPage() {
         [
           "Fields of a Parquet target",
           count(constant("packages/parquet/src/field.ts", "MAX_COLUMNS")),
-          "the columns of a file",
+          "the columns of a file. A folder of files [rescues](../copy/parquet.md) further keys instead",
         ],
         [
           "Object around JSON records",

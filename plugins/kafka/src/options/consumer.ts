@@ -33,6 +33,7 @@ export interface ConsumerOptions extends ConnectionOptions {
   checksums: boolean;
 }
 
+const DEFAULT_PARTITION_BYTES = 1024 * 1024;
 const partitionBytes = number<ConsumerOptions>(1, 1_000_000_000, "maxPartitionBytes");
 const autoCommit = fixed<ConsumerOptions>("false", "offsets are committed when the target has accepted the messages");
 /** A partition that joins a fetch waits for the previous request. */
@@ -103,7 +104,7 @@ export function consumerOptions(list: OptionList | null | undefined): {
     minBytes: 1,
     maxWaitMs: 500,
     maxBytes: 16 * 1024 * 1024,
-    maxPartitionBytes: 1024 * 1024,
+    maxPartitionBytes: DEFAULT_PARTITION_BYTES,
     queuedBytes: 16 * 1024 * 1024,
     checksums: false,
   };

@@ -1,9 +1,8 @@
+import { appendFileSync } from "node:fs";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect } from "vitest";
-import { expectServing, listen, post, refusal } from "./harness.ts";
-
-/** Gives mqb input that is just past the limit, and returns the error. It must contain the limit's number. */
-type Case = (limit: number) => Promise<string>;
+import { type Cases, envelopeLine, expectServing, folderWith, listen, post, refusal, run } from "./harness.ts";
 
 const MEBIBYTE = 1024 ** 2;
 export const EDIT = "out.jsonl|edit?set.seen=1";
@@ -31,9 +30,8 @@ function check(configuration: string): Promise<string> {
 }
 
 function decompress(payload: Buffer): Promise<string> {
-  const envelope = JSON.stringify({ message_id: crypto.randomUUID(), payload_base64: payload.toString("base64") });
   const source = "file:in.jsonl?format=normal|compression?algorithm=gzip";
-  return refusal({ "in.jsonl": `${envelope}\n` }, "copy", source, "null:", "--drain");
+  return refusal({ "in.jsonl": envelopeLine(payload) }, "copy", source, "null:", "--drain");
 }
 
 /** Posts a request that must be rejected with `status`, and then a valid one. */
@@ -59,8 +57,7 @@ function closeCode(port: number, message: Uint8Array<ArrayBuffer> | undefined): 
   return new Promise((resolve) => socket.addEventListener("close", ({ code }) => resolve(code)));
 }
 
-/** By the name of the limit in docs/reference/limits.md. */
-export const CASES: Readonly<Record<string, Case>> = {
+export const CASES: Cases = {
   "Depth of parsed JSON": (limit) => copy(nested(limit + 1), EDIT),
   "Depth of any JSON": (limit) => copy(nested(limit + 2), "null:", "--filter", "id == 1"),
   "Values of a parsed message": (limit) => copy(withValues(limit + 1), EDIT),
@@ -84,6 +81,16 @@ export const CASES: Readonly<Record<string, Case>> = {
   "Record of a file": (limit) => copy(withBytes(limit + 1), "null:"),
   "Field of a CSV file": (limit) =>
     refusal({ "in.csv": `id,text\n1,a\n2,${"x".repeat(limit + 1)}\n` }, "copy", "in.csv", "null:"),
+  async "Header of a CSV file"(limit) {
+    const header = `id,${"k".repeat(limit - 3)}\n`;
+    const folder = folderWith({ "in.csv": `${header}1,a\n` });
+    const resume = ["copy", "file:in.csv?format=csv&mode=group_subscribe&group_id=g", "null:", "--drain"];
+    expect((await run(folder, ...resume)).code).toBe(0);
+    appendFileSync(join(folder, "in.csv"), "2,b\n");
+    expect(await refusal(folder, ...resume)).toContain("first MiB");
+
+    return await refusal({ "in.jsonl": '{"id":1}\n', "out.csv": header }, "copy", "in.jsonl", "out.csv", "--append");
+  },
   "Window of zstd": (limit) => refusal({ "in.jsonl.zst": zstdFrame(limit) }, "copy", "in.jsonl.zst", "null:"),
 
   "HTTP request body": (limit) => rejectedPost(413, Buffer.alloc(0), { "content-length": limit + 1 }),
@@ -109,10 +116,4 @@ export const CASES: Readonly<Record<string, Case>> = {
     ),
   "Depth of an expression": (limit) => copy("{}", "null:", "--filter", `${"(".repeat(limit)}true${")".repeat(limit)}`),
   "Operators in a row": (limit) => copy("{}", "null:", "--filter", `${"a or ".repeat(limit + 1)}a`),
-};
-
-/** These protocols name a limit by a code of their own, without its number. */
-export const PROTOCOL_ERRORS: Readonly<Record<string, string>> = {
-  "HTTP request headers": "Request Header Fields Too Large",
-  "WebSocket message": "closed with 1009",
 };

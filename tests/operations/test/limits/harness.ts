@@ -7,13 +7,18 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { freePort } from "@mqb/testkit";
 import { expect, onTestFinished, vi } from "vitest";
-import { type Finished, runCli, scratchFolder, startCli } from "../../../../apps/cli/test/support/cli.ts";
+import { type Finished, type Running, scratchFolder, startCli } from "../../../../apps/cli/test/support/cli.ts";
 import { HEAP_MEBIBYTES } from "./page.ts";
 
 const ENVIRONMENT = {
   NODE_OPTIONS: `--max-old-space-size=${HEAP_MEBIBYTES}`,
   MQB_PLUGIN_DIR: fileURLToPath(new URL("../../../../plugins", import.meta.url)),
 };
+
+/** Gives mqb input that is just past the limit, and returns the error. It must contain the limit's number. */
+type Case = (limit: number) => Promise<string>;
+/** By the name of the limit in docs/reference/limits.md. */
+export type Cases = Readonly<Record<string, Case>>;
 
 export type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -22,20 +27,30 @@ export interface Response {
   readonly text: string;
 }
 
-function folderWith(files: Files): string {
+export function folderWith(files: Files): string {
   const folder = scratchFolder();
   onTestFinished(folder.remove);
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder.path, name), content);
   return folder.path;
 }
 
-/** Runs the CLI with a small heap, in a new folder with these files. */
-export function run(files: Files, ...args: string[]): Promise<Finished> {
-  return runCli(args, { cwd: folderWith(files), env: ENVIRONMENT });
+/** Runs the CLI with a small heap, in a new folder with these files, or in an existing folder. */
+export function run(files: Files | string, ...args: string[]): Promise<Finished> {
+  return start(files, ...args).done;
+}
+
+/** Like `run`, but returns at once. The process is killed after the test. */
+export function start(files: Files | string, ...args: string[]): Running {
+  const cli = startCli(args, { cwd: typeof files === "string" ? files : folderWith(files), env: ENVIRONMENT });
+  onTestFinished(async () => {
+    cli.child.kill("SIGKILL");
+    await cli.done;
+  });
+  return cli;
 }
 
 /** Returns the output of a command that must fail. A crash would end it with a signal instead of an exit code. */
-export async function refusal(files: Files, ...args: string[]): Promise<string> {
+export async function refusal(files: Files | string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(files, ...args);
   expect(code, stderr.slice(0, 2000)).toBeOneOf([1, 2, 78]);
   return stdout + stderr;
@@ -52,15 +67,14 @@ export async function listen(
     steps,
     to: "out.jsonl",
   };
-  const cwd = folderWith({ "mqb.yaml": JSON.stringify({ routes: { listener: route } }) });
-  const cli = startCli(["run", "--no-metrics"], { cwd, env: ENVIRONMENT });
-  onTestFinished(async () => {
-    cli.child.kill("SIGKILL");
-    await cli.done;
-  });
+  const cli = start({ "mqb.yaml": JSON.stringify({ routes: { listener: route } }) }, "run", "--no-metrics");
 
-  await vi.waitFor(() => once(connect(port, "127.0.0.1").end(), "connect"), { timeout: 60_000 });
+  await untilListening(port);
   return { port, log: cli.text };
+}
+
+export async function untilListening(port: number): Promise<void> {
+  await vi.waitFor(() => once(connect(port, "127.0.0.1").end(), "connect"), { timeout: 60_000 });
 }
 
 /** Resolves with the response, even if the server sends it before it has read the whole body. */
@@ -77,4 +91,9 @@ export async function post(
 
 export async function expectServing(port: number): Promise<void> {
   expect((await post(port, '{"id":1}')).status).toBe(202);
+}
+
+/** A line of a file with `format=normal`, which can hold any bytes. */
+export function envelopeLine(payload: Buffer): string {
+  return `${JSON.stringify({ message_id: crypto.randomUUID(), payload_base64: payload.toString("base64") })}\n`;
 }

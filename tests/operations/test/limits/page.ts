@@ -6,7 +6,6 @@ const PAGE = new URL("../../../../docs/reference/limits.md", import.meta.url);
 const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 };
 
 export interface Limit {
-  readonly section: string;
   readonly name: string;
   readonly value: number;
 }
@@ -15,12 +14,11 @@ export interface Limit {
 export function listedLimits(): Limit[] {
   const sections = readFileSync(PAGE, "utf8").split(/^## /m);
   return sections.flatMap((text) => {
-    const section = text.slice(0, text.indexOf("\n"));
     const table = text.split("\n\n").find((paragraph) => paragraph.startsWith("| Name |")) ?? "";
     const rows = table.split("\n").slice(2);
     return rows.map((row) => {
       const [, name = "", limit = ""] = row.split(/ ?\| ?/);
-      return { section, name, value: readValue(limit) };
+      return { name, value: readValue(limit) };
     });
   });
 }
