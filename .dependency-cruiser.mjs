@@ -45,6 +45,9 @@ const LAYERS = {
     "metrics.ts",
     "errors.ts",
     "async.ts",
+    "pattern.ts",
+    "load-re2.cjs",
+    "load-re2.d.cts",
   ],
 };
 
