@@ -111,3 +111,6 @@ export {
   tryParse as parseJsonIfValid,
   writeJson,
 } from "@mqb/json";
+
+// The JSON envelope in which mq-bridge sends a message over a transport without headers.
+export { type Envelope, readEnvelope, readEnvelopes } from "./metadata/envelope.ts";

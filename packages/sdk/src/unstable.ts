@@ -67,7 +67,6 @@ export {
   SOURCE_PART,
 } from "@mqb/core/plugin";
 export { avroSchemaOf, withAvroSchema } from "./metadata/avro-schema.ts";
-export { type Envelope, isStringMap, readEnvelope } from "./metadata/envelope.ts";
 export { withMetadata } from "./metadata/metadata.ts";
 
 // Credentials in headers, metadata and text.
@@ -107,7 +106,7 @@ export { withShorthand } from "./options/shorthand.ts";
 
 // The fields of a payload, and the checks for missing or misspelled ones.
 export type { FieldReference } from "@mqb/core/plugin";
-export { compileBatchFields, dottedPath, heapLimits, isValidJson, parsePlainJson, partsOf } from "@mqb/json";
+export { compileBatchFields, dottedPath, parsePlainJson } from "@mqb/json";
 export { foldName, misspelledField, otherSpellings } from "./stage/field-spelling.ts";
 export { FieldWatch, listsAllFields, templateReferences } from "./stage/field-watch.ts";
 

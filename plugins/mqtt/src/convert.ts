@@ -17,8 +17,7 @@ import {
   tryParseJson,
   unpackMetadata,
 } from "@mqb/sdk";
-import { readBase64 } from "@mqb/sdk/tables";
-import { type Envelope, readEnvelope } from "@mqb/sdk/unstable";
+import { type Envelope, readBase64, readEnvelope } from "@mqb/sdk/tables";
 import type { IPublishPacket } from "mqtt";
 import * as z from "zod";
 import type { Config } from "./config.ts";

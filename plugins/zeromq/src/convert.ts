@@ -9,7 +9,7 @@ import {
   SOURCE_PREFIX,
   tryParseJson,
 } from "@mqb/sdk";
-import { heapLimits, isStringMap, isValidJson, partsOf, readEnvelope } from "@mqb/sdk/unstable";
+import { readEnvelopes } from "@mqb/sdk/tables";
 import * as z from "zod";
 import type { Config } from "./config.ts";
 
@@ -78,10 +78,6 @@ export function fromFrames(
   return source.length === 0 ? messages : messages.map((message) => message.with({ metadata: source }));
 }
 
-const OPEN_ARRAY = 0x5b;
-const SPACE = 0x20;
-/** A message with its payload and metadata takes as much heap as this many parsed values, and each entry one more. */
-const VALUES_PER_MESSAGE = 4;
 const uuid = z.guid();
 
 /**
@@ -89,19 +85,10 @@ const uuid = z.guid();
  * @param isReply A reply is always an envelope. Elsewhere, an id that is not a UUID may be an application's field, which must not be hashed.
  */
 export function fromJson(frame: Buffer, isReply = false): Message[] | undefined {
-  const isList = frame.find((byte) => byte > SPACE) === OPEN_ARRAY && isValidJson(frame);
-  const messages: Message[] = [];
-  let values = 0;
-  for (const json of isList ? partsOf(frame) : [frame]) {
-    const envelope = readEnvelope(json);
-    if (!envelope || !(isReply || uuid.safeParse(envelope.id).success)) return undefined;
+  const envelopes = readEnvelopes(frame);
+  if (!isReply && envelopes?.some(({ id }) => !uuid.safeParse(id).success)) return undefined;
 
-    const metadata = toMetadata(envelope.metadata);
-    values += VALUES_PER_MESSAGE + metadata.size;
-    if (values > heapLimits().values) return undefined;
-    messages.push(new Message(envelope.payload, metadata, idFromText(envelope.id)));
-  }
-  return messages;
+  return envelopes?.map(({ id, payload, metadata }) => new Message(payload, toMetadata(metadata), idFromText(id)));
 }
 
 function parseMetadata(frame: Buffer): Metadata | undefined {
@@ -111,6 +98,11 @@ function parseMetadata(frame: Buffer): Metadata | undefined {
 
 function toMetadata(json: Record<string, string>): Metadata {
   return new Map(Object.entries(json).filter(([name]) => !name.startsWith(SOURCE_PREFIX)));
+}
+
+function isStringMap(json: unknown): json is Record<string, string> {
+  if (typeof json !== "object" || json === null || Array.isArray(json)) return false;
+  return Object.values(json).every((value) => typeof value === "string");
 }
 
 function parseJson(frame: Buffer): unknown {

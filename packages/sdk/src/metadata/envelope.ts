@@ -1,5 +1,5 @@
 import { isMap } from "@mqb/core/plugin";
-import { isValidJson, partsOf, readByteArray, readStringBytes, tryParseJson } from "@mqb/json";
+import { heapLimits, isValidJson, partsOf, readByteArray, readStringBytes, tryParseJson } from "@mqb/json";
 import { readBase64 } from "../tables/values/base64.ts";
 
 /** A message as mq-bridge wraps it in JSON, for a transport that has no headers. */
@@ -10,6 +10,9 @@ export interface Envelope {
 }
 
 const MEMBERS: ReadonlySet<unknown> = new Set(["message_id", "metadata", "payload", "payload_base64"]);
+/** A message with its payload takes as much heap as this many parsed values, and each entry of its metadata one more. */
+const VALUES_PER_MESSAGE = 4;
+const OPEN_ARRAY = 0x5b;
 const OPEN_OBJECT = 0x7b;
 const SPACE = 0x20;
 
@@ -36,8 +39,23 @@ export function readEnvelope(json: Buffer): Envelope | undefined {
   return payload && { id, payload, metadata };
 }
 
-/** Whether parsed JSON is an object that has only strings. */
-export function isStringMap(json: unknown): json is Record<string, string> {
+/** Reads one envelope or an array of them. Returns `undefined` for anything else, and for more than the heap can hold. */
+export function readEnvelopes(json: Buffer): Envelope[] | undefined {
+  const isList = json.find((byte) => byte > SPACE) === OPEN_ARRAY && isValidJson(json);
+  const envelopes: Envelope[] = [];
+  let values = 0;
+  for (const item of isList ? partsOf(json) : [json]) {
+    const envelope = readEnvelope(item);
+    if (!envelope) return undefined;
+
+    values += VALUES_PER_MESSAGE + Object.keys(envelope.metadata).length;
+    if (values > heapLimits().values) return undefined;
+    envelopes.push(envelope);
+  }
+  return envelopes;
+}
+
+function isStringMap(json: unknown): json is Record<string, string> {
   return isMap(json) && Object.values(json).every((value) => typeof value === "string");
 }
 
