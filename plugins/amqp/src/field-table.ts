@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
+import { tryParseJson } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
-import { parsePlainJson } from "@mqb/sdk/unstable";
 import { checkName } from "./config.ts";
 
 /** A header value and its AMQP type. Scalars are text, so that JSON preserves them exactly. */
@@ -146,8 +146,11 @@ export function fieldToText([, value]: Field): string {
 
 /** The inverse of `fieldToText`, in amqplib's notation. Text that is not a value of the type remains a string. */
 export function textToHeader(type: string, text: string): unknown {
+  const value = type === "array" || type === "table" ? tryParseJson(text) : text;
+  if (value === undefined) return text;
+
   try {
-    return toHeader([type, type === "array" || type === "table" ? (parsePlainJson(text) as Field[1]) : text]);
+    return toHeader([type, value as Field[1]]);
   } catch {
     return text;
   }
