@@ -16,6 +16,7 @@ const ESCAPE_HINT = "set csv.escape=0x5c, which is the backslash";
 /** By the likely cause of a ragged row. If already the first row does not fit, the header or the separator is wrong. */
 const RAGGED_HINTS = {
   escape: `if a backslash escapes its quotes, ${ESCAPE_HINT}`,
+  unnamed: "it has a value in a column without a name; name that column, or set csv.trim=false",
   layout: "check csv.separator, skip the lines above the header with csv.skip=N, or name every column with csv.columns",
   row: "correct the row, or read such rows with ?csv.on_ragged=warn, which drops extra fields",
 };
@@ -103,7 +104,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     kind: "permanent",
     message: (p) => `${p.source}: the first line is one column, but later lines have the separator ${p.separator}`,
     hint: (p) =>
-      `skip a title with csv.skip=${p.skip}, or read one column with csv.separator=${p.separator === "comma" ? "pipe" : "comma"}`,
+      `if the file has one column, set csv.separator=${p.separator === "comma" ? "semicolon" : "comma"}; if it starts with a title, set csv.skip=${p.skip}`,
   }),
   OTHER_SEPARATOR: errorRow<{ source: string; separator: string }>({
     kind: "permanent",
@@ -117,16 +118,19 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   }),
   TITLE: errorRow<{ source: string; line: number; skip: number }>({
     kind: "permanent",
-    message: (p) => `${p.source} starts with a title or an empty row, and its header seems to be line ${p.line}`,
+    message: (p) => `${p.source} seems to start with a title or an empty row, and to have its header in line ${p.line}`,
     hint: (p) => `set csv.skip=${p.skip}, or csv.header=true if the first line is the header`,
   }),
-  NOT_A_HEADER: errorRow<{ source: string; line: number; reason: string; skip: number | undefined }>({
+  LATER_HEADER: errorRow<{ source: string; line: number; skip: number }>({
     kind: "permanent",
-    message: (p) => `${p.source}: line ${p.line} does not look like the header, because it ${p.reason}`,
-    hint: (p) =>
-      p.skip === undefined
-        ? "skip the lines above the header with csv.skip=N, set csv.header=false if there is none, or csv.header=true if this is it"
-        : `a later line looks like one; to start there, set csv.skip=${p.skip}`,
+    message: (p) => `${p.source}: line ${p.line} looks like the header, but the lines above it are more than a title`,
+    hint: (p) => `skip them with csv.skip=${p.skip}, or set csv.header=true if the first line is the header`,
+  }),
+  UNNAMED_COLUMNS: errorRow<{ source: string; line: number; count: number }>({
+    kind: "permanent",
+    message: (p) =>
+      `${p.source}: line ${p.line} does not look like the header, because ${p.count} columns have no name in it`,
+    hint: "skip the lines above the header with csv.skip=N, or set csv.header=true if this is the header",
   }),
   NO_HEADER: errorRow<{ source: string; line: number; skip: number }>({
     kind: "permanent",
@@ -139,7 +143,8 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
   NOT_A_RECORD: errorRow<{ source: string; where: string; what: string; skip: number }>({
     kind: "permanent",
     message: (p) => `${p.source}: ${p.where} looks like a row of ${p.what}, not like a record`,
-    hint: (p) => `remove it from the file, or set csv.skip=${p.skip} to read every row below the header as a record`,
+    hint: (p) =>
+      `remove it from the file, or set csv.skip=${p.skip}: with a number instead of auto, every row below the header is a record`,
   }),
   BARE_CR: errorRow<FileLocation>({
     kind: "permanent",

@@ -65,5 +65,5 @@ it("skips the lines before the header, and never reads them as one column", () =
   expect(rows(input, { separator: "auto", skip: 2 }, 3)).toEqual([{ a: "1", b: "2" }]);
   expect(rows("sep=;\r\na;b\r\n1;2\r\n", { separator: "auto" })).toEqual([{ a: "1", b: "2" }]);
   expect(rows("sep=;\na,b;c\n1,2;3\n", { separator: "auto" })).toEqual([{ "a,b": "1,2", c: "3" }]);
-  expect(() => rows(input.replace('"', ""), { separator: "auto" })).toThrow(/its header seems to be line 3/);
+  expect(() => rows(input.replace('"', ""), { separator: "auto" })).toThrow(/its header in line 3/);
 });

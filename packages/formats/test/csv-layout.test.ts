@@ -53,6 +53,17 @@ describe("the short form", () => {
     ["size,10,20,50\nS,1,2,3\n", ["10", "20", "50", "size"]],
     ["0,1,2\n7,8,9\n", ["0", "1", "2"]],
     ["city,2026-01-01\nOslo,5\n", ["city", "2026-01-01"]],
+    [",0\n0,5\n1,7\n", ["0", ""]],
+    ["country,2024\nDE,5\n", ["2024", "country"]],
+    ["country,2020,2021\nDE,2000,2010\n", ["2020", "2021", "country"]],
+    ["item,2026-01-01,2026-02-01\nA,10,\n", ["item", "2026-01-01", "2026-02-01"]],
+    [",,Total\nEU,DE,10\nEU,FR,20\n", ["", "_2", "Total"]],
+    ["name,\nAda,\nBob,vip\nCy,\nDi,x\n", ["name", ""]],
+    ["name,\nAda,\nBob,\nCy,vip\n", ["name", ""]],
+    ["tag\na\nb;c\nd|e\n", ["tag"]],
+    ["Staff,\nname,city\nAda,Oslo\n", ["name", "city"]],
+    ["Staff\n\nname;city\nAda;Oslo\n", ["name", "city"]],
+    ["Staff\nname,city,team\nAda,Oslo,a\n", ["name", "city", "team"]],
     ["id,2.5\n1,7\n", ["id", "2.5"]],
   ])("finds the header of %j", (input, names) => {
     expect(Object.keys(rowsOf(input, SHORT_FORM)[0])).toEqual(names);
@@ -71,12 +82,27 @@ describe("the short form", () => {
     ["Ada,1985\nTom,1990\n", /line 1 looks like a record/, { header: true }, 1],
     ["2026-01-31,Ada\n2026-02-01,Tom\n", /line 1 looks like a record/, { header: true }, 1],
     ["ada@example.com\ntom@example.com\n", /line 1 looks like a record/, { header: true }, 1],
-    ["id,,\n1,a,b\n", /line 2 looks like a record.*csv\.skip=0&csv\.header=true/, { skip: 0, header: true }, 1],
+    ["Ada,2000\nBob,1500\nCy,300\n", /line 1 looks like a record/, { header: true }, 2],
+    ["1001,2500\n1007,300\n", /line 1 looks like a record/, { header: true }, 1],
+    [
+      "Sales\n\n1,Ada\n2,Tom\n",
+      /line 3 looks.*csv\.skip=2&csv\.header=false/,
+      { skip: 2, header: false, columns: [] },
+      2,
+    ],
+    ["id,,\n1,a,b\n", /2 columns have no name.*csv\.header=true/, { header: true }, 1],
+    ["name,,\nAda,,\nBob,a,b\nCy,,\n", /2 columns have no name.*csv\.header=true/, { header: true }, 3],
+    ["name,\nAda,\nBob,vip\nCy,x\nDi,y\n", /header in line 3.*csv\.header=true/, { header: true }, 4],
+    ["Preis\n9,99\n12,49\n3,75\n", /one column.*csv\.separator=semicolon/, { separator: "semicolon" }, 3],
+    ["name\nBerg,Ada\nReed,Tom\n", /one column.*csv\.separator=semicolon/, { separator: "semicolon" }, 2],
+    ["Account:,123\n\nday,sum\n2026-01-15,-9\n", /line 3 looks like the header.*csv\.skip=2/, { skip: 2 }, 1],
+    ["Konto:;1\nBank:;B\n\nTag;Text;Wert\n15.01.2026;a;-9,00\n16.01.2026;b;2,00\n", /csv\.skip=3/, { skip: 3 }, 2],
+    [`a,b,\n${"1,2,\n".repeat(30)}1,2,note\n`, /line 32.*csv\.trim=false/, { trim: false }, 31],
     ["a;b,c\n1;2,3\n", /may be comma or semicolon.*csv\.separator=semicolon/, { separator: "semicolon" }, 1],
-    ["tags\na;b\nc;d\n", /one column.*csv\.skip=1.*csv\.separator=comma/, { separator: "," }, 2],
-    ["name\nBerg, Ada\nReed, Tom\n", /one column.*csv\.separator=pipe/, { separator: "pipe" }, 2],
-    ["By,Ada\nid,name,n\n1,a,2\n2,b,3\n", /line 1 does not look like the header.*csv\.skip=1/, { skip: 1 }, 2],
-    ["Who,,What\nid,name,n\n1,a,2\n", /no name for 1 column.*csv\.skip=1/, { skip: 1 }, 1],
+    ["tags\na;b\nc;d\n", /one column.*csv\.separator=comma.*csv\.skip=1/, { separator: "," }, 2],
+    ["name\nBerg, Ada\nReed, Tom\n", /one column.*csv\.separator=semicolon/, { separator: "semicolon" }, 2],
+    ["By,Ada\nid,name,n\n1,a,2\n2,b,3\n", /line 2 looks like the header.*csv\.skip=1/, { skip: 1 }, 2],
+    ["Who,,What\nid,name,n\n1,a,2\n", /line 2 looks like the header.*csv\.skip=1/, { skip: 1 }, 1],
     ["id,weight\n,kg\n1,5\n2,6\n", /line 2 looks like a row of units.*csv\.skip=0/, { skip: 0 }, 3],
     ["Sales,\nid,n\n1,5\n2,6\nTotal,11\n,\n", /byte 29 looks like a row of totals.*csv\.skip=1/, { skip: 1 }, 3],
     ['a,b\n1,"say \\"hi\\""\n', /line 2.*backslash.*csv\.escape=0x5c/, { escape: "0x5c" }, 1],
@@ -85,6 +111,11 @@ describe("the short form", () => {
   ])("stops at %j, and names an option that reads it", (input, reason, remedy, count) => {
     expect(refusal(input, SHORT_FORM)).toMatch(reason);
     expect(rowsOf(input, { ...SHORT_FORM, ...remedy })).toHaveLength(count);
+  });
+
+  it("stops at a file that only seems to be UTF-16", () => {
+    const text = Buffer.from("id,name\n1,Ada\n").toString("utf16le");
+    expect(refusal(text, { ...SHORT_FORM, encoding: "utf-16" })).toContain("in.dat is not valid utf-16le");
   });
 
   it("keeps empty rows with empty_rows: keep", () => {

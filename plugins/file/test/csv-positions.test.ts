@@ -89,3 +89,11 @@ it("a followed file with one column is delivered after a pause", async () => {
   await route.wait(3);
   expect(route.delivered).toEqual(['{"name":"a"}']);
 });
+
+it("a list keeps its header when a later run finds the first value of an unnamed column", async () => {
+  await using workspace = await Workspace.create();
+  await workspace.dir.write("a.csv", "name,\nAda,\nBob,\n");
+  expect(await run(workspace, group)).toEqual(['{"name":"Ada"}', '{"name":"Bob"}']);
+  await workspace.append("a.csv", "Cy,vip\nDi,\n");
+  expect(await run(workspace, group)).toEqual(['{"name":"Cy","":"vip"}', '{"name":"Di","":""}']);
+});

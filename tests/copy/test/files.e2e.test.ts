@@ -198,3 +198,10 @@ it("keeps formulas as text in a CSV file for Excel", async () => {
   await succeed(command("contacts.csv"));
   expect(readFileSync(dir.file("contacts.csv"), "utf8")).toBe("\uFEFFnote,phone,balance\n'=SUM(A1),'+49 30 123,-5\n");
 });
+
+it("appends to a CSV file that has a space after each comma", async () => {
+  const { dir, succeed } = await createShell();
+  for (const name of ["a.csv", "b.csv"]) writeFileSync(dir.file(name), "id, name\n1, Ada\n");
+  await succeed("mqb copy a.csv b.csv --append");
+  expect((await succeed("mqb copy b.csv -")).lines).toEqual(Array(2).fill('{"id":"1","name":"Ada"}'));
+});

@@ -1,5 +1,5 @@
 import { BufferPool, slabBatch } from "@mqb/core/unstable";
-import { type CsvSlab, CsvToJson } from "@mqb/kernel";
+import { type CsvSlab, CsvToJson, type RaggedRow } from "@mqb/kernel";
 import { kernelDialect } from "../csv-dialect.ts";
 import { formatErrors, toFormatError } from "../errors.ts";
 import { NullHints } from "./csv-null-hints.ts";
@@ -122,13 +122,16 @@ export class CsvRows {
 
   private firstRaggedRow({ ragged: [ragged] }: CsvSlab): FatalRow | undefined {
     if (!ragged) return undefined;
-    const { index, offset, line, fields, raw } = ragged;
-    const { source, csv } = this.options;
-    const mayBeEscaped = csv.escape === undefined && raw.includes('\\"');
-    const otherCause = this.isAtFirstRow && index === 0 ? "layout" : "row";
-    const cause = mayBeEscaped ? "escape" : otherCause;
-    const columns = this.columns.length;
-    return { index, error: formatErrors.RAGGED_ROW({ source, offset, line, fields, columns, cause }) };
+    const { index, offset, line, fields } = ragged;
+    const details = { source: this.options.source, offset, line, fields, columns: this.columns.length };
+    return { index, error: formatErrors.RAGGED_ROW({ ...details, cause: this.likelyCause(ragged) }) };
+  }
+
+  private likelyCause({ index, fields, raw }: RaggedRow): "escape" | "unnamed" | "layout" | "row" {
+    const surplus = fields - this.columns.length;
+    if (this.options.csv.escape === undefined && raw.includes('\\"')) return "escape";
+    if (surplus > 0 && surplus <= this.layout.trailingFields) return "unnamed";
+    return this.isAtFirstRow && index === 0 ? "layout" : "row";
   }
 
   private firstTotalsRow(slab: CsvSlab): FatalRow | undefined {

@@ -77,7 +77,7 @@ export class CsvDecoder implements RecordDecoder {
     if (clauses.length > 0) options.onLayout?.(clauses.join("; "), layout.title !== undefined);
     this.layout = layout;
     this.head = undefined;
-    this.rows = new CsvRows(layout, options, layout.start, layout.skippedRecords);
+    this.rows = new CsvRows(layout, options, layout.start, layout.recordsAbove);
     this.rows.feed(head!.rowsOf(layout));
     if (state === "ended") this.rows.end();
     return this.rows;

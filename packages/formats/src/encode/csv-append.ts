@@ -17,7 +17,11 @@ export function parseHeader(
 ): readonly string[] | undefined {
   // mq-bridge does not add a missing final line break, so the header may end at the end of the data.
   const [header] = readCsvRecords(head.subarray(markLength(head, true)), kernelDialect(csv, delimiter), isWhole);
-  return header && uniqueNames(header.cells.map(({ value }) => value));
+  // A source in the short form, which has a null marker too, trims names. mqb quotes a name whose spaces count.
+  const trims = csv.nullMarker !== undefined;
+  return (
+    header && uniqueNames(header.cells.map(({ value, written }) => (trims && value === written ? value.trim() : value)))
+  );
 }
 
 /** Reads a whole file, because only its start tells whether a quote opens or closes a field. */

@@ -1,4 +1,4 @@
-/** What a cell looks like. This only tells names from values; `@mqb/sdk/tables` reads the values. */
+/** What the cells of a record look like. This only tells names from values, and never reads a value. */
 import type { CsvRecord } from "@mqb/kernel";
 
 export type CellKind = "blank" | "text" | "number" | "date" | "identifier";
@@ -42,4 +42,16 @@ export function filledCells({ cells }: CsvRecord): boolean[] {
   const minWidth = values.some(({ value }) => /[,;|"\t\r\n]/.test(value)) ? 3 : 2;
   const isPadded = quotesAll && values.length <= 1 && cells.length >= minWidth;
   return cells.map(({ value, written }) => (isPadded ? value : written).trim() !== "");
+}
+
+/** Whether every name after the first starts with a space, as in `id, name, qty`. */
+export function isSpaced({ cells }: CsvRecord): boolean {
+  const names = cells.slice(1).filter(({ written }) => written.trim() !== "");
+  return names.length > 0 && names.every(({ written }) => written.startsWith(" "));
+}
+
+/** Whether the header has several cells, and the first row and at least half of all rows have as many. */
+export function fitsHeader({ cells: { length } }: CsvRecord, rows: readonly CsvRecord[]): boolean {
+  const fitting = rows.filter(({ cells }) => cells.length === length);
+  return length > 1 && fitting[0] === rows[0] && 2 * fitting.length >= rows.length;
 }

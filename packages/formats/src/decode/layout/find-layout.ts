@@ -4,12 +4,14 @@ import { isRecordError, uniqueNames } from "@mqb/kernel";
 import { type CsvSettings, kernelDialect, separatorName } from "../../csv-dialect.ts";
 import { LINE_FEED } from "../../delimiter.ts";
 import { formatErrors, toFormatError } from "../../errors.ts";
-import { filledCells, type Row, rowOf } from "./cells.ts";
+import { filledCells, fitsHeader, isSpaced, type Row, rowOf } from "./cells.ts";
 import { lineEndingOf } from "./line-ending.ts";
-import { bestReadings, isSpaced, type Reading, readWith, titlesOf } from "./reading.ts";
+import { bestReadings, type Reading, readWith, titlesOf } from "./reading.ts";
 import { refusalOf } from "./refusals.ts";
+import { mayBeTitle } from "./titles.ts";
 
 const SEPARATORS = [...Buffer.from(",;\t|")];
+const [LF, CR] = [10, 13];
 const COMMA = SEPARATORS[0]!;
 /** How Excel names the separator. */
 const SEPARATOR_LINE = /^sep=([,;|\t:^~ ])\r?\n/;
@@ -43,8 +45,8 @@ export interface CsvLayout {
   readonly start: { readonly offset: number; readonly line: number | undefined };
   /** The number of lines before the header, which is the `csv.skip` that gives this layout. */
   readonly linesAbove: number;
-  /** Stored positions number the records from the second one that is not blank. This many precede the rows. */
-  readonly skippedRecords: number;
+  /** The number of titles and empty rows above the header. A stored count of records includes them. */
+  readonly recordsAbove: number;
   readonly skipLeadingSpaces: boolean;
   readonly trimTrailingSpaces: boolean;
   /** The number of empty fields after the last column. */
@@ -68,9 +70,10 @@ export function findLayout(head: Head, options: LayoutOptions): CsvLayout | unde
     return findLayout(rest, { ...options, csv: { ...csv, separator: declared[1]!.charCodeAt(0) } });
   }
 
-  const ending = LINE_FEED.equals(options.delimiter) && lineEndingOf(head.bytes, csv.quote, head.state === "ended");
-  if (ending === undefined) return undefined;
-  const delimiter = ending ? Buffer.from(ending) : options.delimiter;
+  const hasLines = LINE_FEED.equals(options.delimiter);
+  const delimiter = hasLines ? lineEndingOf(head.bytes, csv.quote, head.state === "ended") : options.delimiter;
+  if (!delimiter) return undefined;
+  const hasBareCr = hasLines && !delimiter.includes(LF);
   const readings = readAll(head, { ...options, delimiter });
   const best = bestReadings(
     readings.filter(({ separator }) => csv.separator === "auto" || separator === csv.separator),
@@ -78,13 +81,15 @@ export function findLayout(head: Head, options: LayoutOptions): CsvLayout | unde
   const [reading] = best;
   if (!reading || needsMoreRows(reading, head, csv)) return undefined;
 
-  const lineOf = (offset: number): number =>
-    head.line + countOf(head.bytes.subarray(0, offset), ending === "\r" ? 13 : 10);
+  const lineOf = (offset: number): number => head.line + countOf(head.bytes.subarray(0, offset), hasBareCr ? CR : LF);
   const text = head.bytes.subarray(0, reading.first.end);
   // UTF-16 without a byte-order mark is valid UTF-8, with a NUL beside each letter.
   if (csv.header && (!isUtf8(text) || (text.subarray(0, 2).includes(0) && !delimiter.includes(0))))
     throw formatErrors.INVALID_UTF8({ source, offset: head.offset, line: head.line });
-  if (ending === "\r" && csv.skip === undefined) throw formatErrors.BARE_CR({ source });
+  // Almost any bytes are valid UTF-16, but only the right ones have a line break.
+  if (csv.encoding?.startsWith("utf-16") && !head.bytes.includes(delimiter))
+    throw formatErrors.WRONG_ENCODING({ source, encoding: csv.encoding });
+  if (hasBareCr && csv.skip === undefined) throw formatErrors.BARE_CR({ source });
 
   const refusal = refusalOf({ csv, source, readings, best, lineOf });
   if (refusal) throw refusal;
@@ -94,9 +99,9 @@ export function findLayout(head: Head, options: LayoutOptions): CsvLayout | unde
     ...columnsOf(reading, csv),
     separator: reading.separator,
     delimiter,
-    start: { offset: head.offset + end, line: delimiter.includes(10) ? lineOf(end) : undefined },
+    start: { offset: head.offset + end, line: delimiter.includes(LF) ? lineOf(end) : undefined },
     linesAbove: lineOf(reading.first.start) - 1,
-    skippedRecords: csv.header ? reading.above.length : 0,
+    recordsAbove: csv.header ? reading.above.length : 0,
     sample: reading.rows.map(rowOf),
     title: titlesOf(reading).flatMap(rowOf).find(Boolean)?.slice(0, MAX_TITLE_LENGTH),
   };
@@ -117,7 +122,16 @@ function readAll(head: Head, { csv, delimiter, source, maxMessageBytes }: Layout
   const readings = [main, ...others].flatMap((separator) => {
     const dialect = { ...kernelDialect(csv, delimiter), separator };
     try {
-      return readWith(bytes, { dialect, isFinal: head.state === "ended", limits, findsTitles, trims }) ?? [];
+      return (
+        readWith(bytes, {
+          dialect,
+          isFinal: head.state === "ended",
+          limits,
+          findsTitles,
+          trims,
+          trustsFirstLine: csv.isDeclared.header,
+        }) ?? []
+      );
     } catch (error) {
       if (separator === main || csv.separator === "auto") failure ??= error;
       return [];
@@ -125,13 +139,13 @@ function readAll(head: Head, { csv, delimiter, source, maxMessageBytes }: Layout
   });
   const isExplained = csv.separator === "auto" && readings.some(({ first }) => first.cells.length > 1);
   if (!isRecordError(failure) || isExplained) return readings;
-  throw toFormatError(failure.moved(head.offset, head.line + countOf(bytes.subarray(0, failure.offset), 10)), source);
+  throw toFormatError(failure.moved(head.offset, head.line + countOf(bytes.subarray(0, failure.offset), LF)), source);
 }
 
 /** A followed file or a pipe must not wait long for its first record, so the usual header needs only one row below it. */
-function needsMoreRows({ first, rows, isShort }: Reading, { state }: Head, csv: CsvSettings): boolean {
+function needsMoreRows({ first, rows, isShort, isTitleUnclear }: Reading, { state }: Head, csv: CsvSettings): boolean {
   if (!isShort || !csv.header) return false;
-  const isUsual = first.cells.length > 1 && rows[0]?.cells.length === first.cells.length;
+  const isUsual = fitsHeader(first, rows) && !mayBeTitle(first) && !isTitleUnclear;
   const mayGuess = csv.skip === "auto" || csv.separator === "auto";
   return rows.length < (isUsual || !mayGuess || state === "paused" ? 1 : MIN_SINGLE_ROWS);
 }

@@ -7,14 +7,18 @@ const UNIT =
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
-/** Whether a name of `header` is text while its column holds numbers, dates or identifiers. */
+/** Whether a column holds numbers, dates or identifiers, and its name in `header` is of another kind. */
 export function namesTypedColumn(header: Row, rows: readonly Row[]): boolean {
-  return header.some((name, column) => kindOf(name) === "text" && isTyped(kindOfColumn(rows, column)));
+  return header.some((name, column) => {
+    const kind = kindOfColumn(rows, column);
+    return isTyped(kind) && ![kind, "blank"].includes(kindOf(name));
+  });
 }
 
 /** Whether `header` has values of the kind that the rows below it have, and nothing that speaks for names. */
 export function looksLikeRecord(header: Row, rows: readonly Row[]): boolean {
-  if (namesTypedColumn(header, rows)) return false;
+  // pandas writes `,0` above a series.
+  if (namesTypedColumn(header, rows) || header.join() === ",0") return false;
 
   const columns = [...header.keys()].filter((column) => {
     const kind = kindOf(header[column]);
@@ -28,14 +32,17 @@ function isSeries(header: Row, columns: readonly number[], rows: readonly Row[])
   const names = columns.map((column) => header[column]!);
   if (columns.at(-1)! - columns[0]! >= columns.length || !names.every((name) => /^\d+$/.test(name))) return false;
 
-  const hasYears = (row: Row): boolean => columns.every((column) => YEAR.test(row[column] ?? ""));
-  if (hasYears(header)) return rows.length === 0 || !rows.every(hasYears);
-
   const steps = names.slice(1).map((name, index) => Number(name) - Number(names[index]));
-  if (steps.length === 0 || steps.some((step) => step <= 0)) return false;
-  // `1,25,300` above `2,31,100` is a record with a serial number.
+  if (steps.length > 0 && steps.every((step) => step === 1)) return true;
+  if (names.every((name) => YEAR.test(name))) {
+    // In `Ada,1985` above `Tom,1990`, or `Ada,2000` above `Tom,1500`, the first number is one value among others.
+    const isSimilar = (row: Row): boolean => columns.every((column) => /^[1-3]\d{3}$/.test(row[column] ?? ""));
+    return names.length === 1 ? !rows.some(isSimilar) : rows.length === 0 || !rows.every(isSimilar);
+  }
+
+  // Two numbers increase by chance in half of all records, and `1,25,300` above `2,31,100` has a serial number.
   const isNumbered = rows.length > 0 && rows.every((row, index) => Number(row[0]) === Number(header[0]) + index + 1);
-  return steps.every((step) => step === 1) || !isNumbered;
+  return steps.length > 1 && steps.every((step) => step > 0) && !isNumbered;
 }
 
 /** Whether `row` has only units, such as `kg` or `(EUR)`, above columns of numbers. */

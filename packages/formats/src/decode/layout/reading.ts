@@ -1,6 +1,7 @@
 /** The ways to read the start of a CSV file, one for each separator, and the choice among them. */
 import { type CsvCell, type CsvDialect, type CsvRecord, readCsvRecords } from "@mqb/kernel";
-import { filledCells } from "./cells.ts";
+import { filledCells, fitsHeader, isSpaced } from "./cells.ts";
+import { judgeTitles, mayBeTitle } from "./titles.ts";
 
 /** The sample ends after this many records below the header, or with the record that reaches this many bytes. */
 const SAMPLE_ROWS = 20;
@@ -16,6 +17,8 @@ export interface Reading {
   /** The header, or the first record of a file without one. */
   readonly first: CsvRecord;
   readonly rows: readonly CsvRecord[];
+  /** Whether the lines in `above` may also be the start of the table. */
+  readonly isTitleUnclear: boolean;
   /** Whether each quote in the first line belongs to a quoted field. */
   readonly isWellQuoted: boolean;
   /** Whether the file may have records that the sample would include, but that have not arrived. */
@@ -28,11 +31,13 @@ export interface ReadingOptions {
   readonly limits: { readonly maxFieldBytes: number; readonly maxRecordBytes: number };
   /** Whether records with one filled cell above a wider one are titles. */
   readonly findsTitles: boolean;
+  /** See `TitleCandidate`. */
+  readonly trustsFirstLine: boolean;
   /** Whether a space may follow each separator. */
   readonly trims: boolean;
 }
 
-export function isEmptyRow(record: CsvRecord): boolean {
+function isEmptyRow(record: CsvRecord): boolean {
   return !filledCells(record).includes(true);
 }
 
@@ -51,13 +56,8 @@ export function readWith(head: Buffer, options: ReadingOptions): Reading | undef
     : sample(head, options);
 }
 
-/** Whether every name after the first starts with a space, as in `id, name, qty`. */
-export function isSpaced({ cells }: CsvRecord): boolean {
-  const names = cells.slice(1).filter(({ written }) => written.trim() !== "");
-  return names.length > 0 && names.every(({ written }) => written.startsWith(" "));
-}
-
-function sample(head: Buffer, { dialect, isFinal, limits, findsTitles }: ReadingOptions): Reading | undefined {
+function sample(head: Buffer, options: ReadingOptions): Reading | undefined {
+  const { dialect, isFinal, limits, findsTitles, trustsFirstLine } = options;
   const records: CsvRecord[] = [];
   const filled: CsvRecord[] = [];
   let header = findsTitles ? -1 : 0;
@@ -65,7 +65,9 @@ function sample(head: Buffer, { dialect, isFinal, limits, findsTitles }: Reading
   try {
     for (const record of readCsvRecords(head, dialect, isFinal, limits)) {
       records.push(record);
-      if (!isEmptyRow(record)) {
+      // Below the header, `"",""` is a record of empty strings.
+      const isBelowHeader = header >= 0 && filled.length > 0;
+      if (isBelowHeader ? record.cells.some(({ written }) => /[^ ]/.test(written)) : !isEmptyRow(record)) {
         if (header < 0 && !mayBeTitle(record)) header = filled.length;
         filled.push(record);
       }
@@ -79,11 +81,25 @@ function sample(head: Buffer, { dialect, isFinal, limits, findsTitles }: Reading
     isShort = false;
   }
 
-  const [first, ...rows] = filled.slice(Math.max(header, 0));
-  if (!first) return undefined;
-  const above = records.slice(0, records.indexOf(first));
-  const isWellQuoted = filled[0]!.cells.every((cell) => !hasStrayQuote(cell, dialect));
-  return { separator: dialect.separator, above, first, rows, isWellQuoted, isShort };
+  if (filled.length === 0) return undefined;
+  const { separator } = dialect;
+  const candidate = {
+    titles: filled.slice(0, header),
+    header: filled[header]!,
+    rows: filled.slice(header + 1),
+    separator,
+  };
+  const verdict = header > 0 ? judgeTitles({ ...candidate, isComplete: !isShort, trustsFirstLine }) : "table";
+  const first = verdict === "table" ? filled[0]! : candidate.header;
+  return {
+    separator,
+    above: records.slice(0, records.indexOf(first)),
+    first,
+    rows: filled.slice(filled.indexOf(first) + 1),
+    isTitleUnclear: verdict === "unclear",
+    isWellQuoted: filled[0]!.cells.every((cell) => !hasStrayQuote(cell, dialect)),
+    isShort,
+  };
 }
 
 function hasStrayQuote({ value, written }: CsvCell, { quote: byte }: CsvDialect): boolean {
@@ -92,39 +108,26 @@ function hasStrayQuote({ value, written }: CsvCell, { quote: byte }: CsvDialect)
   return written.includes(quote) && written.trim() !== quote + value.replaceAll(quote, quote + quote) + quote;
 }
 
-/** A record with one filled cell may be a title, but not `,value`, the header that R and pandas write. */
-function mayBeTitle(record: CsvRecord): boolean {
-  const filled = filledCells(record);
-  return filled.filter(Boolean).length === 1 && !(filled.length === 2 && filled[1]);
-}
-
 export function titlesOf({ above }: Reading): CsvRecord[] {
   return above.filter((record) => !isEmptyRow(record));
 }
 
-function countFitting({ first, rows }: Reading): number {
-  return rows.filter(({ cells }) => cells.length === first.cells.length).length;
-}
-
-/** Whether the separator makes several columns, in the first row and in most others. */
-export function fits(reading: Reading): boolean {
-  const { first, rows } = reading;
-  const { length } = first.cells;
-  return length > 1 && (rows[0]?.cells.length ?? length) === length && 2 * countFitting(reading) >= rows.length;
-}
+/** What speaks for a reading, most important first. */
+const PREFERENCES: Readonly<Record<string, (reading: Reading) => number>> = {
+  fewTitles: (reading) => -titlesOf(reading).length,
+  allRowsFit: ({ first, rows }) => Number(rows.every(({ cells }) => cells.length === first.cells.length)),
+  // `Price (EUR, net)` is one name.
+  balancedBrackets: ({ first }) =>
+    Number(first.cells.every(({ value }) => value.split(/[([]/).length === value.split(/[)\]]/).length)),
+  manyNamesWithoutRows: ({ first, rows }) => (rows.length === 0 ? first.cells.length : 0),
+};
 
 /** Returns the best readings. There are several if the file is ambiguous. */
 export function bestReadings(all: readonly Reading[]): readonly Reading[] {
-  // A separator within quotes or brackets is part of a name.
+  // A separator within quotes is part of a name.
   const readings = highest(all, ({ isWellQuoted }) => Number(isWellQuoted));
-  const fitting = readings.filter(fits);
-  const criteria: ((reading: Reading) => number)[] = [
-    (reading) => -titlesOf(reading).length,
-    (reading) => Number(countFitting(reading) === reading.rows.length),
-    ({ first }) => -first.cells.some(({ value }) => value.split(/[([]/).length !== value.split(/[)\]]/).length),
-    ({ first, rows }) => (rows.length === 0 ? first.cells.length : 0),
-  ];
-  if (fitting.length > 0) return criteria.reduce(highest, fitting);
+  const fitting = readings.filter(({ first, rows }) => fitsHeader(first, rows));
+  if (fitting.length > 0) return Object.values(PREFERENCES).reduce(highest, fitting);
 
   // The rows are ragged, or the file has one column.
   return highest(readings, ({ above, first }) => (above[0] ?? first).cells.length).slice(0, 1);

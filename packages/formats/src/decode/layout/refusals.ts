@@ -2,11 +2,9 @@
 import type { CsvRecord } from "@mqb/kernel";
 import { type CsvSettings, separatorName } from "../../csv-dialect.ts";
 import { formatErrors } from "../../errors.ts";
-import { filledCells, kindOf, rowOf } from "./cells.ts";
+import { filledCells, fitsHeader, kindOf, rowOf } from "./cells.ts";
 import { isUnitsRow, looksLikeRecord, namesTypedColumn } from "./plausibility.ts";
-import { firstOfMajority, fits, isSpaced, type Reading, titlesOf } from "./reading.ts";
-
-const COMMA = 44;
+import { firstOfMajority, type Reading } from "./reading.ts";
 
 export interface Evidence {
   readonly csv: CsvSettings;
@@ -23,7 +21,7 @@ type Check = (reading: Reading, evidence: Evidence) => Error | undefined;
 
 export function refusalOf(evidence: Evidence): Error | undefined {
   const checks = evidence.csv.header
-    ? [twoSeparators, oneColumn, title, otherWidth, gaps, noHeader, units]
+    ? [laterHeader, twoSeparators, oneColumn, title, unnamedColumns, noHeader, units]
     : [twoSeparators];
   for (const check of checks) {
     const error = check(evidence.best[0]!, evidence);
@@ -47,69 +45,67 @@ const oneColumn: Check = (reading, { csv, source, readings }) => {
     const lines = [...above, first, ...rows];
     return (firstOfMajority(lines.slice(1)) ?? firstOfMajority(lines) ?? { cells: [] }).cells.length > 1;
   });
-  if (!other || other === reading) return undefined;
+  if (!other) return undefined;
   const separator = separatorName(other.separator);
-  return csv.separator === "auto"
+  return csv.separator === "auto" || other === reading
     ? formatErrors.ONE_COLUMN({ source, separator, skip: "N" })
     : formatErrors.OTHER_SEPARATOR({ source, separator });
 };
 
-/** Lines above the header are skipped only with `skip: auto`, and only if they are not the start of a single column. */
-const title: Check = (reading, { csv, source, lineOf }) => {
-  const { above, first, rows, separator } = reading;
-  if (above.length === 0) return undefined;
+/** Lines above the header are skipped only with `skip: auto`, and only if they are clearly no part of the table. */
+const title: Check = ({ above, first, separator, isTitleUnclear }, { csv, source, lineOf }) => {
+  if (above.length === 0 || (csv.skip !== undefined && !isTitleUnclear)) return undefined;
 
   const line = lineOf(first.start);
-  const titles = titlesOf(reading);
-  const isSetApart = (record: CsvRecord): boolean => record.cells.length > 1 || record.cells[0]!.value.startsWith("#");
-  const isCertain =
-    titles.length === 0 ||
-    above.every(isSetApart) ||
-    (fits(reading) && (titles.at(-1)!.end < first.start || namesTypedColumn(rowOf(first), rows.map(rowOf)))) ||
-    // In a single column, a comma would be quoted. People who forget that write a space after it.
-    (fits(reading) && separator === COMMA && titles.length === 1 && rows.length > 0 && !isSpaced(first));
-  if (!isCertain) return formatErrors.ONE_COLUMN({ source, separator: separatorName(separator), skip: line - 1 });
-  return csv.skip === undefined ? formatErrors.TITLE({ source, line, skip: line - 1 }) : undefined;
+  return isTitleUnclear && above[0]!.cells.length === 1
+    ? formatErrors.ONE_COLUMN({ source, separator: separatorName(separator), skip: line - 1 })
+    : formatErrors.TITLE({ source, line, skip: line - 1 });
 };
 
-/** Most rows have another width than the header, as below details of an export or after an unquoted separator. */
-const otherWidth: Check = ({ first, rows }, { csv, source, lineOf }) => {
-  const usual = firstOfMajority(rows);
-  const width = csv.columns.length || first.cells.length;
-  if (!usual || usual.cells.length <= width || csv.onRagged === "warn") return undefined;
-
-  const below = rows.slice(rows.indexOf(usual) + 1).map(rowOf);
-  if (!rowOf(usual).every((cell) => kindOf(cell) === "text") || !namesTypedColumn(rowOf(usual), below))
-    return undefined;
-  const reason = `has ${first.cells.length} fields, and most rows have ${usual.cells.length}`;
-  return formatErrors.NOT_A_HEADER({ source, line: lineOf(first.start), reason, skip: lineOf(usual.start) - 1 });
-};
-
-/** Columns with values have no name, as in a row of group names above the header. */
-const gaps: Check = ({ first, rows }, { csv, source, lineOf }) => {
+/** The details of an export, such as an account and a period, precede the table, or a row of group names does. */
+const laterHeader: Check = (chosen, { csv, source, readings, lineOf }) => {
   if (csv.isDeclared.header) return undefined;
-  const filled = rows.map(filledCells);
-  const unnamed = filledCells(first).filter(
-    (isNamed, column) => !isNamed && column > 0 && filled.some((row) => row[column]),
-  );
-  if (unnamed.length === 0) return undefined;
 
-  const table = rows.map(rowOf);
-  const width = Math.max(...filled.map((row) => row.lastIndexOf(true) + 1));
-  const isHeader = (_: unknown, index: number): boolean =>
-    table[index]!.slice(0, width).every((cell) => kindOf(cell) === "text") &&
-    namesTypedColumn(table[index]!, table.slice(index + 1));
-  const header = rows.find(isHeader);
-  if (unnamed.length === 1 && !header) return undefined;
+  const hasUnnamed = countUnnamed(chosen) > 0;
+  const width = csv.onRagged === "warn" ? Number.POSITIVE_INFINITY : csv.columns.length || chosen.first.cells.length;
+  // The details can hide the separator, so other readings count too, unless the first line and all rows agree on one.
+  const isPlain =
+    chosen.above.length === 0 && chosen.rows.every(({ cells }) => cells.length === chosen.first.cells.length);
+  for (const reading of isPlain ? [chosen] : readings) {
+    const { first, rows } = reading;
+    // A first row of words above numbers is a record, unless something else is odd about it or the lines above it.
+    const isOdd = (row: CsvRecord, index: number): boolean =>
+      (typeof csv.skip !== "number" && (rows[index - 1] ?? first).end < row.start) ||
+      (reading === chosen && (hasUnnamed || row.cells.length > width));
+    const header = rows.find((row, index) => isOdd(row, index) && isHeaderOf(row, rows.slice(index + 1)));
+    if (!header || header.start === chosen.first.start) continue;
 
-  const reason = `has no name for ${unnamed.length} column(s)`;
-  return formatErrors.NOT_A_HEADER({
-    source,
-    line: lineOf(first.start),
-    reason,
-    skip: header && lineOf(header.start) - 1,
-  });
+    const line = lineOf(header.start);
+    return formatErrors.LATER_HEADER({ source, line, skip: line - 1 });
+  }
+  return undefined;
 };
+
+/** Whether `record` has a name for each column of `rows`, and one of those columns holds numbers or dates. */
+function isHeaderOf(record: CsvRecord, rows: readonly CsvRecord[]): boolean {
+  const [names, table] = [rowOf(record), rows.map(rowOf)];
+  const isNamed = (name: string, column: number): boolean =>
+    kindOf(name) === "text" || table.every((row) => !row[column]);
+  return fitsHeader(record, rows) && names.every(isNamed) && namesTypedColumn(names, table);
+}
+
+const unnamedColumns: Check = (reading, { csv, source, lineOf }) => {
+  const count = countUnnamed(reading);
+  if (count < 2 || csv.isDeclared.header) return undefined;
+  return formatErrors.UNNAMED_COLUMNS({ source, line: lineOf(reading.first.start), count });
+};
+
+/** The number of columns after the first that have values, but no name. */
+function countUnnamed({ first, rows }: Reading): number {
+  const filled = rows.map(filledCells);
+  return filledCells(first).filter((isNamed, column) => !isNamed && column > 0 && filled.some((row) => row[column]))
+    .length;
+}
 
 const noHeader: Check = ({ first, rows }, { csv, source, lineOf }) => {
   if (csv.isDeclared.header || !looksLikeRecord(rowOf(first), rows.map(rowOf))) return undefined;

@@ -12,7 +12,10 @@ const LETTER_N = 110;
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
-/** Finds the rows of totals that reports have below their records. */
+/**
+ * Finds the rows of totals that reports have below their records. It sees every row, as the JSON that the kernel wrote, so it
+ * steps over `"name":null` by the known sizes of the keys and looks at three letters before it parses anything.
+ */
 export class TotalsFinder {
   private readonly columns: readonly string[];
   private readonly sample: readonly Row[];
@@ -25,7 +28,7 @@ export class TotalsFinder {
     this.keySizes = columns.map((name) => Buffer.byteLength(`,${JSON.stringify(name)}:`));
   }
 
-  /** Returns the index of the first such row, or -1. A row is parsed only if its first value starts like a label. */
+  /** Returns the index of the first such row, or -1. */
   find({ bytes, starts, ends, count }: CsvSlab): number {
     const { keySizes } = this;
     for (let index = 0; index < count; index++) {
