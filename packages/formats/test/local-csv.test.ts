@@ -12,7 +12,7 @@ interface Setup extends Partial<LocalCsvOptions> {
 }
 
 function optionsOf({ csv, chunkBytes: _, ...given }: Setup) {
-  const earlier = { kinds: new Map(), hasDecimalComma: false };
+  const earlier = { columns: new Map(), hasDecimalComma: false };
   const local: LocalCsvOptions = { uses: NEW_TABLE, earlier, onChosen: () => {}, ...given };
   return { format: "csv", csv: { separator: "auto", null: "", ...csv }, local } as const;
 }
@@ -77,6 +77,12 @@ describe.each([";", ","])("a column in a file separated by %s", (separator) => {
     "9,50|n/a",
     "31.01.2026|30.02.2026",
     "12 Market 2026",
+    "1,1|1,10",
+    "1,3|2|2,4|1,10|1,1",
+    "1 234|12E3",
+    `0,05|0,${"1".repeat(40)}`,
+    "31.01.2026|31.01.2026 14:30",
+    "31.01.2026 14:30|2026-01-31T14:30:00Z",
   ])("keeps %s as text", (cells) => {
     expect(column(separator, cells.split("|"))).toEqual(cells.split("|"));
   });
@@ -87,6 +93,7 @@ describe.each([";", ","])("a column in a file separated by %s", (separator) => {
     ["13/01/2026|01/13/2026", "?csv.date_format=MM/DD/YYYY"],
     ["9,50|1.5", "?csv.decimal=."],
     ["20.10.17|20.10.21", "?csv.date_format=DD.MM.YY"],
+    ["26/01/15|26/02/20|26/03/05", "?csv.date_format=YY/MM/DD or ?csv.date_format=DD/MM/YY"],
     ["31.01.55", "?csv.date_format=DD.MM.YY"],
   ])("returns no row for %s, and offers %s", (cells, options) => {
     const reader = decoder(optionsOf({}));
@@ -123,7 +130,7 @@ describe("a number such as 1.234", () => {
   });
 
   it("stops in a file with commas after a file with decimal commas", () => {
-    const earlier = { kinds: new Map(), hasDecimalComma: false };
+    const earlier = { columns: new Map(), hasDecimalComma: false };
     column(",", ["9,50"], { earlier });
     expect(failure(() => column(",", ["1.234"], { earlier }))).toContain("?csv.thousands=.");
     expect(column(",", ["1.234", "1.5"], { earlier })).toEqual(["1.234", "1.5"]);
@@ -131,7 +138,75 @@ describe("a number such as 1.234", () => {
 });
 
 it("stops at a column that can be a list beside decimal points", () => {
-  expect(failure(() => read('a,b\n"1,2",9.5\n'))).toContain('"a" has values that can be numbers or lists');
+  expect(failure(() => read('a,b\n"2,1",9.5\n'))).toContain('"a" has values that can be numbers or lists');
+});
+
+describe("a comma inside a cell of a comma-separated file", () => {
+  it.each(["1,3|2|2,4|1,10", "38,40|42,44|36", "9,50", "3,1|2,10"])("stays text in %s", (cells) => {
+    expect(column(",", cells.split("|"))).toEqual(cells.split("|"));
+    expect(column("\t", cells.split("|"))).toEqual(cells.replaceAll(",", ".").split("|"));
+  });
+
+  it.each(["9,50|9,05", "9,50|120,00", "1,5|12,5"])("is a decimal comma in %s", (cells) => {
+    expect(column(",", cells.split("|"))).toEqual(cells.replaceAll(",", ".").split("|"));
+  });
+
+  it("does not decide another column if it can be a list", () => {
+    expect(read('a,b,c\n"1,2",9.5,1.234\n')).toEqual([["1,2", "9.5", "1.234"]]);
+    expect(failure(() => read('a,b\n"1,2",1.234\n'))).toContain("?csv.decimal=. or ?csv.thousands=.");
+  });
+});
+
+it("takes a date with dots as day first only beside semicolons or decimal commas", () => {
+  expect(column(";", ["01.02.2026"])).toEqual(["2026-02-01"]);
+  expect(column(";", ["31.01.26"])).toEqual(["2026-01-31"]);
+  expect(read("a\tb\n9,50\t01.02.2026\n")).toEqual([["9.50", "2026-02-01"]]);
+  expect(column(";", ["01.02.2026", "01.13.2026"])).toEqual(["2026-01-02", "2026-01-13"]);
+  expect(failure(() => column(",", ["01.02.2026"]))).toContain("?csv.date_format=MM.DD.YYYY");
+  expect(failure(() => column(",", ["26.12.31"]))).toContain("?csv.date_format=YY.MM.DD");
+  expect(column(",", ["26.12.31"], { csv: { date_format: "YY.MM.DD" } })).toEqual(["2026-12-31"]);
+});
+
+it.each(["9,50 €", "€9,50", "12,5%"])("takes the decimal comma from %s, which stays text", (amount) => {
+  expect(read(`a\tb\n${amount}\t1.234\n`)).toEqual([[amount, "1234"]]);
+});
+
+describe("a later file", () => {
+  const after = (first: string, second: string): unknown => {
+    const earlier = { columns: new Map(), hasDecimalComma: false };
+    read(first, { earlier });
+    return read(second, { earlier });
+  };
+
+  it("keeps the order that a column's dates had in the same format", () => {
+    expect(after("a,b\n1,31/01/2026\n", "a,b\n2,01/02/2026\n")).toEqual([["2", "2026-02-01"]]);
+    expect(after("a,b\n1,01/31/2026\n", "a,b\n2,01/02/2026\n")).toEqual([["2", "2026-01-02"]]);
+    expect(failure(() => after("a,b\n1,31.01.2026\n", "a,b\n2,01/02/2026\n"))).toContain("csv.date_format");
+  });
+
+  it("keeps the cells of a column that is text", () => {
+    expect(after("a;b\n1;n/a\n", "a;b\n2;9,50\n")).toEqual([["2", "9,50"]]);
+    expect(after("a;b\n1;7\n", "a;b\n2;9,50\n3;n/a\n")).toEqual([
+      ["2", "9,50"],
+      ["3", "n/a"],
+    ]);
+  });
+
+  it.each([
+    ["a,b\n1.234,10\n980,12\n", 'a,b\n1.234,"9,05"\n', "read as a decimal point in an earlier file"],
+    ["a,b\n1.234,10\n980,12\n", 'a,b\n1.234,"9,50"\n', "?csv.thousands=."],
+    ["a,b\n1,2\n", 'a,b\n2,"1,3"\n', "numbers or lists"],
+    ["a;b\n1;9,50\n", "a;b\n2;n/a\n", "?csv.null_values=n/a"],
+    ["a;b\n1;1,1\n", "a;b\n2;1,10\n", "into text"],
+  ])("after %j stops at %j", (first, second, expected) => {
+    expect(failure(() => after(first, second))).toContain(expected);
+  });
+});
+
+it("names no decimal separator for numbers without one", () => {
+  const summaries: string[] = [];
+  column(",", ["1 234 567"], { onChosen: (summary) => summaries.push(summary) });
+  expect(summaries).toEqual(['reading "v" as numbers']);
 });
 
 it("takes the order of a date from another column", () => {
@@ -178,6 +253,10 @@ describe("a cell after the sample", () => {
     [",", "01/31/2026", "13/01/2026", "the day before the month"],
     [",", "", "01/02/2026", "can start with its day or its month"],
     [";", "9,50", "n/a", "?csv.null_values=n/a"],
+    [";", "5,50", "k.A.", "?csv.null_values=TEXT"],
+    [";", "5,50", "k.A.", "needs a new table"],
+    [";", "31.01.2026", "31.01.2026 14:30", "into text"],
+    [",", "", "26/01/15", "can start or end with its year"],
   ])("separated by %s and after %j, %s stops", (separator, first, last, expected) => {
     expect(failure(() => late(separator, first, last))).toContain(expected);
   });
@@ -227,6 +306,8 @@ it("reads generated tables back in every convention, or stops if no date shows i
 
     const isAmbiguous =
       locale !== "ja-JP" &&
+      locale !== "de-DE" &&
+      !(locale === "de-CH" && separator === ";") &&
       rows.every(({ day }) => day.getUTCDate() <= 12) &&
       rows.some(({ day }) => day.getUTCDate() !== day.getUTCMonth() + 1);
     if (!isAmbiguous) {

@@ -22,6 +22,6 @@ export async function localCsvOptions(
   const onChosen = (summary: string): void => {
     if (isFirst(context, summary)) log.info(`${source}: ${summary}`);
   };
-  const earlier = context.session.ensure(EARLIER_FILES, () => ({ kinds: new Map(), hasDecimalComma: false }));
+  const earlier = context.session.ensure(EARLIER_FILES, () => ({ columns: new Map(), hasDecimalComma: false }));
   return { local: { uses: await readCellUses(context), earlier, head: await readHead?.(), onChosen } };
 }

@@ -9,13 +9,22 @@ import { mapCells } from "./map-cells.ts";
 /** The conventions of a file are chosen from the rows in at most this many of its first bytes. */
 export const CONVENTION_SAMPLE_BYTES = 1024 * 1024;
 const SAMPLE_BATCH_ROWS = 1024;
-const SEMICOLON = 0x3b;
+const SEPARATORS = new Map<number | undefined, "comma" | "semicolon">([
+  [0x2c, "comma"],
+  [0x3b, "semicolon"],
+]);
 
 /**
  * Decodes CSV, and converts local numbers and dates for the targets and steps that need their values.
  *
  * A second decoder reads the first chunk ahead, so that the choice does not depend on the batch size. Input is withheld only
  * while its rows allow two readings, so a pipe with certain rows is not delayed.
+ *
+ * It passes through these states:
+ * 1. No row yet: `sampler` is set, and `cells` is not. Both decoders get the input.
+ * 2. Undecided: both are set. Only `sampler` gets the input, and `withheld` keeps it for `rows`. If that is still so when
+ *    `isSampleComplete`, `pendingError` is set, and no row is returned.
+ * 3. Chosen: `sampler` is unset. `rows` gets all input, and `cells`, if it is still set, converts what `take` returns.
  */
 export class LocalCsvDecoder implements RecordDecoder {
   readonly keepsChunks = false;
@@ -171,7 +180,7 @@ export class LocalCsvDecoder implements RecordDecoder {
       uses: this.local.uses(names),
       textColumns: textColumns(text, names),
       kinds: [...(decimal || thousands ? [] : (["number"] as const)), ...(dateFormat ? [] : (["time"] as const))],
-      hasSemicolons: this.sampler?.layout?.separator === SEMICOLON,
+      separator: SEPARATORS.get(this.sampler?.layout?.separator) ?? "other",
       earlier: this.local.earlier,
     });
   }

@@ -4,8 +4,13 @@ import {
   distinctReadings,
   type LocalKind,
   type LocalValue,
+  readAmount,
 } from "../values/local-values.ts";
 import { isNullMarker } from "./convention-hint.ts";
+import { InferredType } from "./inferred-type.ts";
+
+/** Two whole numbers, neither of which has a leading zero. */
+const PAIR = /^(0|-?[1-9]\d*),(0|[1-9]\d*)$/;
 
 /** A cell, and the offset at which its row ends. */
 export interface Located {
@@ -26,8 +31,14 @@ export class Evidence {
   local: Located | undefined;
   certain: Located | undefined;
   withoutCentury: Located | undefined;
-  /** Whether a date has a time of day, for each of the two that occurs. */
-  readonly hasTime = new Set<boolean>();
+  /** The first date that has another meaning if it starts with its year. */
+  yearFirst: Located | undefined;
+  /** Whether a date can only end with its year. */
+  isYearLast = false;
+  /** The type that a sink infers from the converted cells, for each convention. */
+  readonly types = new Map<Convention, InferredType>();
+  /** The conventions in which that type was text at some row. A sink may see only the rows up to that one. */
+  readonly givesText = new Set<Convention>();
 
   /** The convention of the cells, unless they require none or both. */
   get convention(): Convention | undefined {
@@ -43,12 +54,46 @@ export class Evidence {
     if (first && !second && !this.required.has(first)) this.required.set(first, cell);
     if (meanings.length > 1) this.ambiguous ??= cell;
     if (lacksCentury) this.withoutCentury ??= cell;
-    if (kind === "time") this.hasTime.add(meanings.some(({ value }) => value.includes("T")));
+    if (mayStartWithYear(cell.value)) this.yearFirst ??= cell;
+    this.isYearLast ||= cell.value.yearFirst === false;
+    for (const convention of CONVENTIONS[kind]) {
+      const reading = readings[convention];
+      if (reading) this.infer(convention, kind === "time" && isPlain(text, cell.value) ? text : reading.value);
+    }
     if (isPlain(text, cell.value)) return;
 
     this.local ??= cell;
     if (meanings.length > 1) this.ambiguousLocal ??= cell;
     if (!mayBeCode) this.certain ??= cell;
+  }
+
+  private infer(convention: Convention, converted: string): void {
+    const inferred = this.types.get(convention) ?? new InferredType("cells");
+    this.types.set(convention, inferred);
+    inferred.addValue(converted);
+    if (inferred.type.kind === "string") this.givesText.add(convention);
+  }
+}
+
+/** Tells numbers with a decimal comma from lists such as `1,3` and `38,40`. */
+class ListEvidence {
+  private readonly decimals = new Set<number>();
+  private isAscending = true;
+  /** A cell such as `9,05` or `1.234,5` is no list. */
+  private hasNumber = false;
+
+  get mayBeLists(): boolean {
+    return !this.hasNumber && (this.isAscending || this.decimals.size > 1);
+  }
+
+  add(text: string, { readings }: LocalValue): void {
+    const [, first, second] = PAIR.exec(text) ?? [];
+    if (second === undefined) {
+      this.hasNumber ||= readings.point === undefined;
+      return;
+    }
+    this.decimals.add(second.length);
+    this.isAscending &&= Number(first) < Number(second);
   }
 }
 
@@ -58,6 +103,9 @@ export class ColumnSample {
   readonly time = new Evidence();
   /** The first cell that `mayBeMisread`. */
   misreadable: Located | undefined;
+  /** The numbers in cells such as `9,50 €`, which stay text. */
+  readonly amounts = new Evidence();
+  private readonly lists = new ListEvidence();
   private markers = 0;
   private others = 0;
 
@@ -84,6 +132,16 @@ export class ColumnSample {
     return this.number.count * 2 > this.filled;
   }
 
+  /** Whether the cells that require a decimal comma could as well be lists. */
+  get mayBeLists(): boolean {
+    return this.number.convention === "comma" && this.lists.mayBeLists;
+  }
+
+  /** Whether the column has amounts, rather than notes of which a few look like one. */
+  get isMostlyAmounts(): boolean {
+    return this.amounts.count * 2 > this.filled;
+  }
+
   private get filled(): number {
     return this.number.count + this.time.count + this.others;
   }
@@ -91,15 +149,25 @@ export class ColumnSample {
   add(text: string, value: LocalValue | undefined, offset: number): void {
     if (value && mayBeMisread(text, value)) this.misreadable ??= { value, offset };
 
+    if (value?.kind === "number") this.lists.add(text, value);
+
     if (value) this[value.kind].add(text, { value, offset });
     else if (isNullMarker(text)) this.markers += 1;
     else this.others += 1;
+
+    const amount = value ? undefined : readAmount(text);
+    if (amount) this.amounts.add(text, { value: amount, offset });
   }
 }
 
 /** Whether sinks read the text as a number or a date without any conversion. */
 export function isPlain(text: string, { kind, readings }: LocalValue): boolean {
   return kind === "number" ? readings.point?.value === text : /^\d{4}-\d\d-\d\d/.test(text);
+}
+
+/** Whether a date has another meaning if it starts with its year, as `26/01/15` has. */
+export function mayStartWithYear({ yearFirst, readings }: LocalValue): boolean {
+  return yearFirst ? Object.values(readings).some(({ value }) => value !== yearFirst.value) : false;
 }
 
 /** Whether the text is a plain number that has another meaning with a decimal comma, as `1.234` has. */

@@ -28,6 +28,8 @@ export interface LocalValue {
   readonly mayBeCode: boolean;
   /** The year has two digits, and is as likely to be in the past century as in this one. */
   readonly lacksCentury?: boolean;
+  /** Set for a date that `readings` end with the year. It has the third meaning of `26/01/15`, or `false` if there is none. */
+  readonly yearFirst?: Reading | false;
 }
 
 /** A leading zero or plus sign marks a code or a phone number, so neither matches. */
@@ -37,6 +39,9 @@ const NUMBER_PATTERNS = {
 } as const;
 const PHONE_OR_LIST = /^\d{3}(?:\D\d{3}){2,}$/;
 const IP_ADDRESS = /^\d{1,3}(?:\.(?:[01]\d\d|2[0-4]\d|25[0-5])){3}$/;
+
+const UNIT = String.raw`(?:[A-Z]{0,2}\p{Sc}|%|EUR|USD|GBP|CHF|kr\.?|zł|Kč)`;
+const AMOUNT = new RegExp(String.raw`^(?:-?${UNIT}\s?(-?\d.*)|(-?\d.*?)\s?${UNIT})$`, "u");
 
 const MONTH = [...MONTH_NAMES, ...MONTH_NAMES.map((name) => name.slice(0, 3)), "Sept"].join("|");
 const YEAR_FIRST = /^[1-9]\d{3}([-/.])\d\d?\1\d\d?(?![\d.])/;
@@ -63,6 +68,14 @@ const dateReaders = new Map<string, DateReader>();
 export function readLocalValue(text: string): LocalValue | undefined {
   if (text.length > MAX_LENGTH) return undefined;
   return readNumber(text) ?? readDate(text);
+}
+
+/** Returns the number in a trimmed text with a currency or a percent sign, such as `9,50 €`. */
+export function readAmount(text: string): LocalValue | undefined {
+  if (text.length > MAX_LENGTH) return undefined;
+  const [, after, before] = AMOUNT.exec(text) ?? [];
+  const number = after ?? before;
+  return number === undefined ? undefined : readNumber(number);
 }
 
 /** Returns the meanings of a value without repetitions. */
@@ -106,7 +119,10 @@ function readDate(text: string): LocalValue | undefined {
     const monthFirst = readAs(["MM", "DD", "Y".repeat(year.length)].join(mark), text);
     if (dayFirst) readings["day first"] = dayFirst;
     if (monthFirst) readings["month first"] = monthFirst;
-    return (dayFirst ?? monthFirst) && { kind: "time", readings, mayBeCode, lacksCentury: DOUBTFUL_YEAR.test(year) };
+    if (!dayFirst && !monthFirst) return undefined;
+
+    const yearFirst = (year.length === 2 && /^\d\d/.test(text) && readAs(["YY", "MM", "DD"].join(mark), text)) || false;
+    return { kind: "time", readings, mayBeCode, lacksCentury: DOUBTFUL_YEAR.test(year), yearFirst };
   }
 
   const certain = certainFormat(text);
