@@ -7,8 +7,11 @@ import type { StoredType } from "./stored-type.ts";
 /** What an existing column of a sink holds. `text` stands for every type other than a number or a date. */
 export type StoredKind = LocalKind | "text";
 
-/** Returns `undefined` if the sink has no column for the field yet, or one that takes any type. */
-export type StoredKinds = (field: string) => StoredKind | undefined;
+/**
+ * Returns `undefined` if the sink has no column for the field yet, or one that takes any type. Returns `new key` if that field
+ * identifies a row, because the sink then stores fractions as text.
+ */
+export type StoredKinds = (field: string) => StoredKind | "new key" | undefined;
 
 /** What a step does with the fields of a row. */
 export interface FieldUses {
@@ -29,6 +32,7 @@ export interface CellUse {
    */
   readonly action: "convert" | "check" | "keep";
   readonly stored?: LocalKind | undefined;
+  readonly isNewKey?: boolean;
 }
 
 /** Returns the use of each column of a header. */
@@ -94,7 +98,7 @@ function useOf(
   const names = namesOf(column, steps);
   const kinds = targets.map((kindOf) => names.map(kindOf).findLast((kind) => kind !== undefined));
   const typed = kinds.filter((kind) => kind !== "text");
-  const stored = typed.find((kind) => kind !== undefined);
+  const stored = typed.find((kind) => kind === "number" || kind === "time");
 
   const reads = steps
     .flatMap((step) => step.reads ?? [])
@@ -105,7 +109,7 @@ function useOf(
 
   // A step such as `parseDate(day, 'DD.MM.YYYY')` and a text column both expect the cell as it is written.
   const needsOriginal = hasHandler || typed.length < kinds.length || reads.some(({ isNumeric }) => !isNumeric);
-  return { action: needsOriginal ? "check" : "convert", stored };
+  return { action: needsOriginal ? "check" : "convert", stored, isNewKey: typed.includes("new key") };
 }
 
 /** Returns the column's name, followed by those that steps give it. */

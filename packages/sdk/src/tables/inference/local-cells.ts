@@ -55,6 +55,7 @@ interface Column {
   readonly name: string;
   readonly sample: ColumnSample;
   readonly isText: boolean;
+  readonly isNewKey: boolean;
   readonly history: ColumnHistory;
   /** The sink had a number or date column before it got any file, and rejects what does not fit. */
   readonly exists: boolean;
@@ -114,11 +115,21 @@ export class LocalCells {
       const use = setup.uses[index] as CellUse;
       const history = historyOf(name, setup.earlier);
       const isText = setup.textColumns.includes(name);
+      const isNewKey = use.isNewKey === true;
       const exists = use.stored !== undefined;
       const kind = use.stored ?? history.kind;
       const action = kind === "text" && use.action === "convert" ? "check" : use.action;
       const stored = kind === "text" ? undefined : kind;
-      return { name, sample: new ColumnSample(), isText, history, exists, stored, action: isText ? "keep" : action };
+      return {
+        name,
+        sample: new ColumnSample(),
+        isText,
+        isNewKey,
+        history,
+        exists,
+        stored,
+        action: isText ? "keep" : action,
+      };
     });
   }
 
@@ -296,10 +307,8 @@ export class LocalCells {
     const isYearLast = evidence.isYearLast || (yearFirst !== undefined && this.showsYearLast(column, yearFirst.value));
     const planned = { ...column, kind, convention, isYearLast, isAssumed: kind === "number" && this.assumesPoint };
 
-    // A sink infers text from words, and from values that share no type, such as `1.1` and `1.10`, or a date and a timestamp.
-    const hasWords = !sample.isEmpty && (sample.kind !== kind || sample.hasMarkers);
-    const givesText = hasWords || evidence.givesText.has(convention ?? CONVENTIONS[kind][0]);
-    const staysText = !exists && !history.hasConverted && (givesText || (!stored && this.mayBeLists(column)));
+    const isText = givesText(column, kind, convention) || (!stored && this.mayBeLists(column));
+    const staysText = isText && !exists && !history.hasConverted;
     // The sink rejects single rows of an existing column, which a route can set aside.
     const hasBadRows = exists && evidence.required.size > 1;
     if (action === "check" || staysText || hasBadRows)
@@ -339,12 +348,25 @@ function remember({ action, kind, convention, sample, history, exists }: Column)
 }
 
 /** Adds a cell to the column's history. Returns `false` if the sink would then store converted cells as text. */
-function staysTyped({ exists, history }: Column, converted: string | undefined, text: string): boolean {
+function staysTyped({ exists, isNewKey, history }: Column, converted: string | undefined, text: string): boolean {
   history.hasConverted ||= converted !== undefined;
   if (exists || !history.hasConverted) return true;
 
   history.inferred?.addValue(converted ?? text);
-  return history.inferred?.type.kind !== "string";
+  return history.inferred?.type.kind !== "string" && !(isNewKey && hasFractions(history.inferred));
+}
+
+/** Whether a sink infers text from the converted sample: for words, for `1.1` beside `1.10`, or for a key with fractions. */
+function givesText({ sample, isNewKey }: Column, kind: LocalKind, chosen: Convention | undefined): boolean {
+  const convention = chosen ?? CONVENTIONS[kind][0];
+  const hasWords = !sample.isEmpty && (sample.kind !== kind || sample.hasMarkers);
+  const isTextKey = isNewKey && hasFractions(sample[kind].types.get(convention));
+  return hasWords || isTextKey || sample[kind].givesText.has(convention);
+}
+
+function hasFractions(inferred: InferredType | undefined): boolean {
+  const kind = inferred?.type.kind;
+  return kind === "decimal" || kind === "float";
 }
 
 function onlyOne(conventions: readonly Convention[]): Convention | undefined {
