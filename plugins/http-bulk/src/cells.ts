@@ -41,8 +41,8 @@ export class Cells {
     const { template } = product.index;
     declareTypedCells(context, async () => {
       if (hasTokens(template)) return undefined;
-      const { storedType } = await readCellTarget(context, indexOf(batchOf([]), 0), new Map(), context.signal);
-      return (field) => storedKindOf(storedType(field));
+      const { keys, storedType } = await readCellTarget(context, indexOf(batchOf([]), 0), new Map(), context.signal);
+      return (field) => storedKindOf(storedType(field)) ?? (keys.includes(field) ? "new key" : undefined);
     });
   }
 

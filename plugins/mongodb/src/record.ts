@@ -123,7 +123,8 @@ export class WriteBuilder {
     const { constant } = this.destination;
     declareTypedCells(this.context, async () => {
       const target = constant === undefined ? undefined : await this.inspect(db, constant);
-      return (field) => storedKindOf(target?.storedType(field));
+      return (field) =>
+        storedKindOf(target?.storedType(field)) ?? (target?.keys.includes(field) ? "new key" : undefined);
     });
   }
 

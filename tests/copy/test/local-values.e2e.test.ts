@@ -85,6 +85,17 @@ it("reads the rest of a file as it read the start", async () => {
   expect(query()).toEqual([...ROWS, [3, 7, 2500, "2026-04-03"]]);
 });
 
+it.each([
+  ["id;v\n1;1,1\n2;1,10\n", "", ["1,1", "1,10"]],
+  ['id,v\n1,"38,40"\n2,36\n', "", ["38,40", "36"]],
+  ["id;v\n1;9,50\n2;1,2\n", "&key=v", ["9,50", "1,2"]],
+  ["id;v\n1;1.234.567\n", "&key=v", [1_234_567]],
+])("converts the cells of %j%s only for a number column", async (text, options, expected) => {
+  const { succeed, query } = await setUp(text);
+  await succeed(`mqb copy in.csv '${TABLE}${options}'`);
+  expect(query("SELECT v FROM t ORDER BY id").flat()).toEqual(expected);
+});
+
 it("converts standard input", async () => {
   const { succeed, query } = await setUp();
   await succeed(`cat in.csv | mqb copy '-?format=csv' '${TABLE}'`);

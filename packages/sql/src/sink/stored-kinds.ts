@@ -2,7 +2,7 @@ import type { OpenContext } from "@mqb/sdk";
 import { declareTypedCells, type StoredKind, type StoredKinds } from "@mqb/sdk/unstable";
 import type { SqlDatabase } from "../contract/database.ts";
 import type { ColumnInfo, TableInfo } from "../contract/table.ts";
-import type { SqlxConfig } from "../options/config.ts";
+import { keyNames, type SqlxConfig } from "../options/config.ts";
 import { tryParseTableName } from "../options/table-name.ts";
 import { isTemplated, writesColumns } from "./mode.ts";
 import { ColumnMap } from "./rows/column-map.ts";
@@ -13,7 +13,11 @@ export function declareColumns(database: SqlDatabase, config: SqlxConfig, contex
   if (!writesColumns(config)) return;
 
   const table = config.table == null || isTemplated(config) ? undefined : tryParseTableName(config.table);
-  declareTypedCells(context, async () => table && storedKinds(await database.describe(table, context.signal), config));
+  const keys = keyNames(config.key);
+  declareTypedCells(context, async () => {
+    const stored = table && storedKinds(await database.describe(table, context.signal), config);
+    return stored ?? ((field) => (keys.includes(field) ? "new key" : undefined));
+  });
 }
 
 function storedKinds(info: TableInfo | undefined, config: SqlxConfig): StoredKinds | undefined {
