@@ -25,7 +25,6 @@ export {
   reportOversize,
 } from "./read/diagnostics.ts";
 export { download } from "./read/download.ts";
-export { type LocalCsvContext, localCsvOptions } from "./read/local-csv.ts";
 export { describeCsv, FileDecoder, hasEnvelopes } from "./read/file-decoder.ts";
 export { findRecords, type Leaf, leavesOf } from "./read/find-records.ts";
 export {
@@ -37,6 +36,7 @@ export {
   type PathFilter,
   patternFilter,
 } from "./read/listing.ts";
+export { type LocalCsvContext, localCsvOptions } from "./read/local-csv.ts";
 export {
   csvOfUri,
   type FormatOptions,

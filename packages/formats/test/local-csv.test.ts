@@ -13,7 +13,7 @@ interface Setup extends Partial<LocalCsvOptions> {
 
 function optionsOf({ csv, chunkBytes: _, ...given }: Setup) {
   const earlier = { columns: new Map(), hasDecimalComma: false };
-  const local: LocalCsvOptions = { uses: NEW_TABLE, earlier, onChosen: () => {}, ...given };
+  const local: LocalCsvOptions = { uses: NEW_TABLE, isUsed: () => true, earlier, onChosen: () => {}, ...given };
   return { format: "csv", csv: { separator: "auto", null: "", ...csv }, local } as const;
 }
 

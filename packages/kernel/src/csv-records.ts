@@ -75,7 +75,9 @@ function splitCells(record: Buffer, dialect: ResolvedDialect): CsvCell[] {
     const quotedLength = length;
     while (at < record.length && record[at] !== separator) value[length++] = record[at++]!;
     while (trimTrailingSpaces && length > quotedLength && value[length - 1] === SPACE) length--;
-    cells.push({ value: value.toString("utf8", 0, length), written: record.toString("utf8", start, at) });
+    const written = record.toString("utf8", start, at);
+    // Only quotes and spaces are removed, so a value of the same length is the same.
+    cells.push({ value: length === at - start ? written : value.toString("utf8", 0, length), written });
   }
   return cells;
 }

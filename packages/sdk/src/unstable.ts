@@ -137,6 +137,7 @@ export {
   type CellUses,
   declareFieldUses,
   declareTypedCells,
+  hasCellUses,
   readCellUses,
   type StoredKind,
   type StoredKinds,

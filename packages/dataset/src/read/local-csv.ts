@@ -1,6 +1,6 @@
 import type { DecoderOptions } from "@mqb/formats";
 import { type OpenContext, sessionKey } from "@mqb/sdk";
-import { type EarlierFiles, readCellUses } from "@mqb/sdk/unstable";
+import { type EarlierFiles, hasCellUses, readCellUses } from "@mqb/sdk/unstable";
 import { isFirst } from "../warn-once.ts";
 
 export type LocalCsvContext = Pick<OpenContext, "local" | "log" | "route" | "session" | "tables">;
@@ -23,5 +23,6 @@ export async function localCsvOptions(
     if (isFirst(context, summary)) log.info(`${source}: ${summary}`);
   };
   const earlier = context.session.ensure(EARLIER_FILES, () => ({ columns: new Map(), hasDecimalComma: false }));
-  return { local: { uses: await readCellUses(context), earlier, head: await readHead?.(), onChosen } };
+  const isUsed = (): boolean => hasCellUses(context);
+  return { local: { uses: await readCellUses(context), isUsed, earlier, head: await readHead?.(), onChosen } };
 }

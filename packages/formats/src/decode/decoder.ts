@@ -88,6 +88,8 @@ export interface DecoderOptions {
 
 export interface LocalCsvOptions {
   readonly uses: CellUses;
+  /** Whether any cell may be needed. Asked at the first chunk, to spare other routes the sample. */
+  readonly isUsed: () => boolean;
   readonly earlier: EarlierFiles;
   /** The first bytes of the file in UTF-8, if decoding starts at a later offset. */
   readonly head?: Buffer | undefined;

@@ -89,6 +89,7 @@ export class LocalCsvDecoder implements RecordDecoder {
   }
 
   feed(bytes: Buffer, start = 0, end = bytes.length): void {
+    if (this.sampler && !this.cells && !this.local.isUsed()) this.sampler = undefined;
     if (this.sampler) this.sample(bytes.subarray(start, end));
     if (this.tryChoose() && this.withheld.length === 0) {
       this.rows.feed(bytes, start, end);

@@ -155,8 +155,9 @@ type Columns = Pick<CsvLayout, "columns" | "skipLeadingSpaces" | "trimTrailingSp
 function columnsOf({ first, rows }: Reading, csv: CsvSettings): Columns {
   const { cells } = first;
   const trims = csv.trim && csv.header;
-  const lastFilled = Math.max(...[first, ...rows].map((record) => filledCells(record).lastIndexOf(true)));
-  const width = trims ? Math.min(cells.length, Math.max(lastFilled + 1, csv.columns.length)) : cells.length;
+  const widest = (): number => Math.max(...[first, ...rows].map((record) => filledCells(record).lastIndexOf(true) + 1));
+  const mayHaveTrailing = trims && !filledCells(first).at(-1);
+  const width = mayHaveTrailing ? Math.min(cells.length, Math.max(widest(), csv.columns.length)) : cells.length;
   const named = cells.slice(0, width);
 
   const skipLeadingSpaces = trims && isSpaced(first);

@@ -17,14 +17,13 @@ export function namesTypedColumn(header: Row, rows: readonly Row[]): boolean {
 
 /** Whether `header` has values of the kind that the rows below it have, and nothing that speaks for names. */
 export function looksLikeRecord(header: Row, rows: readonly Row[]): boolean {
-  // pandas writes `,0` above a series.
-  if (namesTypedColumn(header, rows) || header.join() === ",0") return false;
-
   const columns = [...header.keys()].filter((column) => {
     const kind = kindOf(header[column]);
     return isTyped(kind) && [kind, "blank"].includes(kindOfColumn(rows, column));
   });
-  return columns.length > 0 && !isSeries(header, columns, rows);
+  // pandas writes `,0` above a series.
+  if (columns.length === 0 || header.join() === ",0") return false;
+  return !namesTypedColumn(header, rows) && !isSeries(header, columns, rows);
 }
 
 /** Whether adjacent `columns` are named by years or by increasing whole numbers. */

@@ -102,9 +102,9 @@ const unnamedColumns: Check = (reading, { csv, source, lineOf }) => {
 
 /** The number of columns after the first that have values, but no name. */
 function countUnnamed({ first, rows }: Reading): number {
-  const filled = rows.map(filledCells);
-  return filledCells(first).filter((isNamed, column) => !isNamed && column > 0 && filled.some((row) => row[column]))
-    .length;
+  const named = filledCells(first);
+  const filled = named.includes(false) ? rows.map(filledCells) : [];
+  return named.filter((isNamed, column) => !isNamed && column > 0 && filled.some((row) => row[column])).length;
 }
 
 const noHeader: Check = ({ first, rows }, { csv, source, lineOf }) => {

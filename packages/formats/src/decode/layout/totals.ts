@@ -3,18 +3,16 @@ import { isTyped, kindOf, kindOfColumn, type Row } from "./cells.ts";
 
 const LABELS = ["total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt"];
 const LABEL = new RegExp(`^(?:${LABELS.join("|")}):?$`, "i");
-const PREFIXES = new Set(LABELS.map((label) => prefixAt(Buffer.from(label), 0)));
-const INITIALS = Uint8Array.from(
-  { length: 256 },
-  (_, byte) => +LABELS.some((label) => label.charCodeAt(0) === (byte | 32)),
-);
+/** Marks the `hashAt` of each label, as it stands in a JSON string. */
+const HASHES = new Uint8Array(4096);
+for (const label of LABELS) for (const end of '":') HASHES[hashAt(Buffer.from(label + end), 0)] = 1;
 const LETTER_N = 110;
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
 /**
  * Finds the rows of totals that reports have below their records. It sees every row, as the JSON that the kernel wrote, so it
- * steps over `"name":null` by the known sizes of the keys and looks at three letters before it parses anything.
+ * steps over `"name":null` by the known sizes of the keys and hashes four bytes before it parses anything.
  */
 export class TotalsFinder {
   private readonly columns: readonly string[];
@@ -36,7 +34,8 @@ export class TotalsFinder {
       let at = starts[index]! + keySizes[0]!;
       for (let column = 1; column < keySizes.length && bytes[at] === LETTER_N; column++)
         at += "null".length + keySizes[column]!;
-      if (at + 4 >= end || INITIALS[bytes[at + 1]!] === 0 || !PREFIXES.has(prefixAt(bytes, at + 1))) continue;
+      if (at + 4 >= end || HASHES[hashAt(bytes, at + 1)] === 0) continue;
+      if (!LABEL.test(bytes.toString("latin1", at + 1, bytes.indexOf('"', at + 1)))) continue;
 
       const cells = JSON.parse(bytes.toString("utf8", starts[index], end)) as Record<string, string | null>;
       if (this.isTotals(this.columns.map((name) => cells[name]?.trim() ?? ""))) return index;
@@ -60,7 +59,8 @@ export class TotalsFinder {
   }
 }
 
-/** Three letters in lower case, as one number. */
-function prefixAt(bytes: Buffer, at: number): number {
-  return bytes.readUIntBE(at, 3) | 0x202020;
+/** Hashes four bytes to twelve bits, whatever the case of their letters. */
+function hashAt(bytes: Buffer, at: number): number {
+  const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+  return Math.imul(word | 0x20202020, 0x9e3779b1) >>> 20;
 }

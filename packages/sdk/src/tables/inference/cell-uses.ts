@@ -75,6 +75,12 @@ export function storedKindOf(type: StoredType | undefined): StoredKind | undefin
   return type === "date" ? "time" : "number";
 }
 
+/** Whether a step or a sink of the route has declared a use so far. If not, every cell is kept. */
+export function hasCellUses(context: Pick<OpenContext, "local" | "route">): boolean {
+  const { sinks, steps } = USES.of(context);
+  return sinks.size + steps.size > 0;
+}
+
 /** Called by a CSV source before it decodes a file. Steps may open later, so the result looks them up when it is called. */
 export async function readCellUses(context: Pick<OpenContext, "local" | "route" | "tables">): Promise<CellUses> {
   const { sinks, steps } = USES.of(context);

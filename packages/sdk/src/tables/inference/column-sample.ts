@@ -106,6 +106,8 @@ export class ColumnSample {
   /** The numbers in cells such as `9,50 €`, which stay text. */
   readonly amounts = new Evidence();
   private readonly lists = new ListEvidence();
+  /** The kind of each plain cell so far, by its `shapeOf`. */
+  private readonly plainShapes = new Map<string, LocalKind>();
   private markers = 0;
   private others = 0;
 
@@ -146,7 +148,17 @@ export class ColumnSample {
     return this.number.count + this.time.count + this.others;
   }
 
-  add(text: string, value: LocalValue | undefined, offset: number): void {
+  /** @param read Is not called for a plain cell that has the shape of an earlier one, because it shows nothing new. */
+  add(text: string, read: (text: string) => LocalValue | undefined, offset: number): void {
+    const shape = shapeOf(text);
+    const known = this.plainShapes.get(shape);
+    if (known) {
+      this[known].count += 1;
+      return;
+    }
+
+    const value = read(text);
+    if (value && isPlain(text, value)) this.plainShapes.set(shape, value.kind);
     if (value && mayBeMisread(text, value)) this.misreadable ??= { value, offset };
 
     if (value?.kind === "number") this.lists.add(text, value);
@@ -158,6 +170,11 @@ export class ColumnSample {
     const amount = value ? undefined : readAmount(text);
     if (amount) this.amounts.add(text, { value: amount, offset });
   }
+}
+
+/** Keeps a zero at the start or the end of a group of digits, which decides between a number, a code and a version. */
+function shapeOf(text: string): string {
+  return text.replace(/[1-9]|(?<=\d)0(?=\d)/g, "1");
 }
 
 /** Whether sinks read the text as a number or a date without any conversion. */

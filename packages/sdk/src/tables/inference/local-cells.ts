@@ -57,6 +57,8 @@ interface Column {
   readonly isText: boolean;
   readonly isNewKey: boolean;
   readonly history: ColumnHistory;
+  /** The converted dates by their cells, because dates repeat and are slow to read. */
+  readonly dates: Map<string, string>;
   /** The sink had a number or date column before it got any file, and rejects what does not fit. */
   readonly exists: boolean;
   /** The kind of that column, or of the one that earlier files have led to. */
@@ -80,6 +82,9 @@ const SPELLINGS: Readonly<Record<Convention, string>> = {
   "month first": "the month before the day",
 };
 const DOTTED_DAY_FIRST = "csv.date_format=DD.MM.YY";
+/** The most common local number. It has one meaning. */
+const SIMPLE_DECIMAL_COMMA = /^-?(?:0|[1-9]\d{0,14}),\d\d?$/;
+const MAX_REMEMBERED_DATES = 4096;
 const MAX_REMEMBERED_COLUMNS = 10_000;
 const [MINUS, POINT, ZERO, NINE] = [0x2d, 0x2e, 0x30, 0x39];
 
@@ -126,6 +131,7 @@ export class LocalCells {
         isText,
         isNewKey,
         history,
+        dates: new Map(),
         exists,
         stored,
         action: isText ? "keep" : action,
@@ -156,7 +162,7 @@ export class LocalCells {
   add(index: number, cell: string, offset: number): void {
     const { sample, isText } = this.columns[index] as Column;
     const text = cell.trim();
-    if (!isText && text !== "") sample.add(text, this.read(text), offset);
+    if (!isText && text !== "") sample.add(text, this.read, offset);
   }
 
   /** Returns the problem if the rows so far allow two readings. It can then be called again after more rows. */
@@ -208,6 +214,19 @@ export class LocalCells {
   /** Returns the cell's plain spelling, or `undefined` if it stays as it is written. */
   convert(index: number, cell: string): string | CellProblem | undefined {
     const column = this.columns[index] as Column;
+    const { isLocal, convention, dates } = column;
+    if (isLocal && convention === "comma" && SIMPLE_DECIMAL_COMMA.test(cell)) {
+      const plain = cell.replace(",", ".");
+      return staysTyped(column, plain, cell) ? plain : widensToText(column);
+    }
+
+    const result = dates.get(cell) ?? this.convertAny(column, cell);
+    if (column.kind === "time" && typeof result === "string" && dates.size < MAX_REMEMBERED_DATES)
+      dates.set(cell, result);
+    return result;
+  }
+
+  private convertAny(column: Column, cell: string): string | CellProblem | undefined {
     const text = cell.trim();
     // Spaces would make a sink store the converted cells as text.
     if (text === "") return column.isLocal ? "" : undefined;
@@ -236,10 +255,10 @@ export class LocalCells {
     return undefined;
   }
 
-  private read(text: string): LocalValue | undefined {
+  private readonly read = (text: string): LocalValue | undefined => {
     const value = readLocalValue(text);
     return value && this.setup.kinds.includes(value.kind) ? value : undefined;
-  }
+  };
 
   private columnsOf(kind: LocalKind): Column[] {
     return this.columns.filter(({ sample, stored }) => (stored ?? sample.kind) === kind);

@@ -66,13 +66,13 @@ const dateReaders = new Map<string, DateReader>();
  * readLocalValue("31.01.2026")?.readings; // day first: 2026-01-31
  */
 export function readLocalValue(text: string): LocalValue | undefined {
-  if (text.length > MAX_LENGTH) return undefined;
+  if (text.length > MAX_LENGTH || !/\d/.test(text)) return undefined;
   return readNumber(text) ?? readDate(text);
 }
 
 /** Returns the number in a trimmed text with a currency or a percent sign, such as `9,50 €`. */
 export function readAmount(text: string): LocalValue | undefined {
-  if (text.length > MAX_LENGTH) return undefined;
+  if (text.length > MAX_LENGTH || !/\d/.test(text)) return undefined;
   const [, after, before] = AMOUNT.exec(text) ?? [];
   const number = after ?? before;
   return number === undefined ? undefined : readNumber(number);
