@@ -114,6 +114,8 @@ export class CsvRows {
       offsetAfter: (index) => slab.offsetAfter(index),
       release: () => this.pool.release(bytes),
     };
+    if (count === slab.count && !hasEmptyRow(slab)) return all;
+
     const [decoded, skipped] = withoutEmpty(all, count, (index) => starts[index] === ends[index]);
     this.skipped = skipped;
     this.unreportedEmptyRows += count - decoded.batch.length;
@@ -161,6 +163,11 @@ export class CsvRows {
 interface FatalRow {
   readonly index: number;
   readonly error: Error;
+}
+
+function hasEmptyRow({ starts, ends, count }: CsvSlab): boolean {
+  for (let index = 0; index < count; index++) if (starts[index] === ends[index]) return true;
+  return false;
 }
 
 function earlier(a: FatalRow | undefined, b: FatalRow | undefined): FatalRow | undefined {

@@ -6,7 +6,7 @@ const LABEL = new RegExp(`^(?:${LABELS.join("|")}):?$`, "i");
 /** Marks the `hashAt` of each label, as it stands in a JSON string. */
 const HASHES = new Uint8Array(4096);
 for (const label of LABELS) for (const end of '":') HASHES[hashAt(Buffer.from(label + end), 0)] = 1;
-const LETTER_N = 110;
+const [LETTER_A, LETTER_N] = [65, 110];
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
@@ -28,19 +28,28 @@ export class TotalsFinder {
 
   /** Returns the index of the first such row, or -1. */
   find({ bytes, starts, ends, count }: CsvSlab): number {
-    const { keySizes } = this;
+    const firstKey = this.keySizes[0]!;
     for (let index = 0; index < count; index++) {
       const end = ends[index]!;
-      let at = starts[index]! + keySizes[0]!;
-      for (let column = 1; column < keySizes.length && bytes[at] === LETTER_N; column++)
-        at += "null".length + keySizes[column]!;
-      if (at + 4 >= end || HASHES[hashAt(bytes, at + 1)] === 0) continue;
+      let at = starts[index]! + firstKey;
+      if (bytes[at] === LETTER_N) at = this.skipNulls(bytes, at);
+      // Most rows start with a digit.
+      if (at + 4 >= end || bytes[at + 1]! < LETTER_A || HASHES[hashAt(bytes, at + 1)] === 0) continue;
       if (!LABEL.test(bytes.toString("latin1", at + 1, bytes.indexOf('"', at + 1)))) continue;
 
       const cells = JSON.parse(bytes.toString("utf8", starts[index], end)) as Record<string, string | null>;
       if (this.isTotals(this.columns.map((name) => cells[name]?.trim() ?? ""))) return index;
     }
     return -1;
+  }
+
+  /** Returns the offset of the row's first value that is not null, or else of its last. */
+  private skipNulls(bytes: Buffer, firstValue: number): number {
+    const { keySizes } = this;
+    let at = firstValue;
+    for (let column = 1; column < keySizes.length && bytes[at] === LETTER_N; column++)
+      at += "null".length + keySizes[column]!;
+    return at;
   }
 
   /** Whether `row` has a label and numbers, but lacks something that every record of the sample has. */
