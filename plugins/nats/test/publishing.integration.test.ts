@@ -220,7 +220,7 @@ await withServer("nats", url, () => {
       await eventually(() => received.length === 2, "the messages");
       const { pairs } = formatHeaders(received[0]!.headers) as { pairs: [string, string][] };
       expect(pairs.map(([name]) => name)).toEqual(["__proto__", "mq_bridge.message_id", "mqb.packed_metadata", "ok"]);
-      expect(endpoints.context.log.at("warn")).toEqual([]);
+      expect(endpoints.context.log.at("warn")).toEqual([expect.stringContaining("it is sent in mqb.packed_metadata")]);
     });
   });
 

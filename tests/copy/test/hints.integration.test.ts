@@ -17,9 +17,9 @@ it("names split for an array of rows", async () => {
 it("leads from each local convention to its option", async () => {
   const { dir, run, succeed } = await createShell({ PG: pg.url });
   await pg.run("CREATE TABLE invoices (day date, total numeric(9,2), at timestamptz, n integer)");
-  const rows = ["03.04.2024;1;;", "2024-04-03;1,234;;", "2024-04-03;2;1712100000123;", "2024-04-03;3;;NULL"];
+  const rows = ["03/04/2024;1;;", "2024-04-03;1,234;;", "2024-04-03;2;1712100000123;", "2024-04-03;3;;NULL"];
   const hints = [
-    "?csv.date_format=DD.MM.YYYY or ?csv.date_format=MM.DD.YYYY",
+    "?csv.date_format=DD/MM/YYYY or ?csv.date_format=MM/DD/YYYY",
     "?csv.thousands=, or ?csv.decimal=,",
     "?csv.epoch.at=ms",
     "?csv.null_values=NULL",
