@@ -35,14 +35,21 @@ export const store: StoreDefinition = {
     const { bucket } = client;
     const keyOf = (key: string): string => directoryOf(location.prefix) + objectName(key, options);
     const get = async (key: string): Promise<StateEntry | undefined> => {
-      const object = await bucket.stat(keyOf(key));
-      return (
-        object && {
-          key,
-          value: await download(client.bucket, { ...object, name: client.location.root + object.key }, 0, object.size),
-          version: object.version,
+      for (let object = await bucket.stat(keyOf(key)); object; ) {
+        const { size, version } = object;
+        try {
+          return {
+            key,
+            value: await download(bucket, { ...object, name: client.location.root + object.key }, 0, size),
+            version,
+          };
+        } catch (error) {
+          // The holder of the lease can replace the object between the two requests.
+          object = await bucket.stat(keyOf(key));
+          if (object?.version === version) throw error;
         }
-      );
+      }
+      return undefined;
     };
     const put = async ({ key, value, expectedVersion, expiresAt }: StateWrite): Promise<WriteResult> => {
       if (expiresAt !== undefined) throw unsupported("entries in an object store cannot expire");

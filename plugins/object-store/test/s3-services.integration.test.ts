@@ -43,7 +43,28 @@ it("resumes from a checkpoint in a store that allows one write per second to an 
   const resuming = { ...config, cursor_id: "c", checkpoint_store: `s3://${bucket}/state?endpoint=${endpoint}` };
   expect(await read(resuming)).toMatchObject({ outcome: "completed", lines: rows(3) });
   const direct = `s3://${bucket}/state?endpoint=${emulator}`;
-  expect(await read({ ...resuming, checkpoint_store: direct })).toMatchObject({ outcome: "completed", lines: [] });
+  const second = await read({ ...resuming, checkpoint_store: direct });
+  expect(second, String(second.error)).toMatchObject({ outcome: "completed", lines: [] });
+});
+
+it("reads a checkpoint again if it is replaced between two requests", async () => {
+  const { bucket, bridge } = await ownBucket();
+  let downloads = 0;
+  const endpoint = await serviceProxy(emulator, async ({ method }) => {
+    if (method !== "GET" || downloads++ > 0) return undefined;
+    const { Contents } = await s3.listObjectsV2({ Bucket: bucket });
+    await s3.putObject({ Bucket: bucket, Key: Contents![0]!.Key!, Body: "second" });
+    return undefined;
+  });
+  const store = await bridge.openStore(`s3://${bucket}/state?endpoint=${endpoint}`, {
+    purpose: "checkpoint",
+    namespace: "n",
+  });
+  onTestFinished(() => store.close());
+
+  await store.putMany([{ key: "k", value: Buffer.from("first"), expectedVersion: null }]);
+  const [entry] = await store.getMany(["k"]);
+  expect(Buffer.from(entry!.value).toString()).toBe("second");
 });
 
 it("keeps a single object if the response to its replacement is lost", async () => {
