@@ -2,7 +2,7 @@ import { type CsvDialect, type ResolvedDialect, resolveDialect } from "./csv-dia
 import { CsvScanner, countLines, type ScanLimits, skipBlankRecords, withoutDelimiter } from "./csv-scan.ts";
 import { isRecordError } from "./records.ts";
 
-/** One field. In both texts, invalid UTF-8 is replaced by U+FFFD. */
+/** One field. In `value` and `written`, invalid UTF-8 is replaced by U+FFFD. */
 export interface CsvCell {
   /** The string that `CsvToJson` reads without a null marker. */
   readonly value: string;
