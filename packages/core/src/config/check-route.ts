@@ -22,6 +22,7 @@ import type { Problem } from "../errors/diagnostic.ts";
 import {
   type ResolvedEndpoint,
   type ResolvedInput,
+  type ResolvedMiddleware,
   type ResolvedOutput,
   resolveEndpoint,
   type ResolveScope,
@@ -113,14 +114,16 @@ function planOf(
   checkPositions(input, output, problems.at("output"));
   checkChanges(input, output, problems);
   const sinks: ReachedSink[] = [];
+  const steps: ResolvedMiddleware[] = [];
   const checkReferences = checkMetadataReferences(input.scheme, problems);
   const received = followMessages({ input, output }, written && handlerStage(written), (component, flow, isSink) => {
     checkReferences(component, flow, isSink);
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
+    if (!("type" in component) && component.effects?.storesPositions && flow.hasPositions) steps.push(component);
   });
   const keyTemplate = typeof written?.key === "string" ? written.key : "";
   checkKeyReferences(keyTemplate, input.scheme, received, problems.at("handler", "key"));
-  const storedPositions = checkStoredPositions(input, output, sinks, problems);
+  const storedPositions = checkStoredPositions({ input, output }, sinks, steps, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
     const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, ...guarantee });

@@ -77,8 +77,9 @@ export class MessageFlow {
 
   /** Returns the flow after a stage. */
   through(stage: Stage): MessageFlow {
-    const { hazard, selectsBy = [] } = stage.effects ?? UNDECLARED;
+    const { hazard, selectsBy = [], storesPositions } = stage.effects ?? UNDECLARED;
     let own = hazard && { ...hazard, reason: `${stage.subject} ${hazard.reason}` };
+    if (storesPositions && this.hasPositions) own = undefined;
     if (selectsBy.includes("generated"))
       own ??= { reason: `${stage.subject} may select other messages on a replay`, remedy: "avoid the clock and rand" };
     const flows = this.flows.map((flow) => written(flow, stage));
@@ -93,6 +94,11 @@ export class MessageFlow {
   /** Why some messages have no `SourcePosition`. */
   get positionLoss(): ReplayHazard | undefined {
     return this.flows.find((flow) => flow.positionLoss)?.positionLoss;
+  }
+
+  /** Whether each message has the same position on a replay. */
+  get hasPositions(): boolean {
+    return !this.positionLoss && !this.splitDifference;
   }
 
   /** Why a message may be split into other parts on a replay. */

@@ -1,10 +1,11 @@
 import type { ReplayHazard } from "../contract/effects.ts";
 import type { PositionLink } from "../contract/position-link.ts";
+import { formatPath } from "../util/path.ts";
 import type { ReachedSink } from "./guarantee.ts";
 import type { Problems } from "./problems.ts";
-import type { ResolvedEndpoint } from "./resolve.ts";
+import type { ResolvedEndpoint, ResolvedMiddleware } from "./resolve.ts";
 
-export type StoredPositions = Pick<PositionLink, "isIntact" | "isRequired">;
+export type StoredPositions = Pick<PositionLink, "isIntact" | "isRequired" | "steps">;
 
 const OFF_ROUTE: ReplayHazard = {
   reason: "this endpoint receives dead letters or requests, which have none",
@@ -19,12 +20,13 @@ const EARLY_ACK: ReplayHazard = {
 
 /**
  * Reports the sinks that require source positions and cannot get them.
- * @returns `undefined` if no sink stores positions.
+ * @param reachedSteps The steps that store positions, and whose messages have them.
+ * @returns `undefined` if nothing stores positions.
  */
 export function checkStoredPositions(
-  input: ResolvedEndpoint,
-  output: ResolvedEndpoint,
+  { input, output }: { readonly input: ResolvedEndpoint; readonly output: ResolvedEndpoint },
   sinks: readonly ReachedSink[],
+  reachedSteps: readonly ResolvedMiddleware[],
   problems: Problems,
 ): StoredPositions | undefined {
   const acksLate = input.input!.redelivery === "durable" && output.output!.confirms;
@@ -40,7 +42,12 @@ export function checkStoredPositions(
     problems.at(...endpoint.configPath).error("MQB_CONFIG_NO_POSITION", message, loss.remedy);
   }
   const isRequired = sinks.some(({ endpoint }) => endpoint.output!.storesPositions?.requiredBy !== undefined);
-  return losses.length === 0 ? undefined : { isIntact: !losses.some(Boolean), isRequired };
+  const usable = reachedSteps.filter(({ below }) =>
+    "redelivery" in below ? below.redelivery === "durable" : acksLate,
+  );
+  if (losses.length === 0 && usable.length === 0) return undefined;
+  const steps = new Set(usable.map(({ path }) => formatPath(path)));
+  return { isIntact: losses.length > 0 && !losses.some(Boolean), isRequired, steps };
 }
 
 export function withDescendants(endpoint: ResolvedEndpoint): ResolvedEndpoint[] {

@@ -6,6 +6,8 @@ export interface SourceBacklog {
   readonly bytes?: number | undefined;
   /** The bytes that the server cannot remove because of this reader, such as the WAL of a replication slot. */
   readonly retainedBytes?: number | undefined;
+  /** For each partition of a log, by name: the first offset that is not acknowledged, and the offset after its last message. */
+  readonly partitions?: ReadonlyMap<string, { readonly acked: bigint; readonly end: bigint }> | undefined;
 }
 
 /** Measures the backlog of a source without consuming it. See `EndpointDefinition.openBacklog`. */

@@ -1,5 +1,6 @@
 import type { Path } from "../util/path.ts";
 import type { MessageBatch } from "../message/batch.ts";
+import type { BacklogProbe } from "./backlog.ts";
 import type { EndpointHints, Guarantee, InputCapabilities, OutputCapabilities } from "./capabilities.ts";
 import type { Clock } from "../util/clock.ts";
 import type { DeferredAcks } from "./deferred-acks.ts";
@@ -222,8 +223,8 @@ export interface AckContext {
    */
   readonly load?: LoadLink | undefined;
   /**
-   * Lets a sink store the source's position together with the messages. Set for the route's input and its sinks if one of
-   * those declares `storesPositions`. A source that declares `tracksPositions` then sets `MessageBatch.positions`.
+   * Lets a sink store the source's position together with the messages. Set for the route's input, steps and sinks if one
+   * of those declares `storesPositions`. A source that declares `tracksPositions` then sets `MessageBatch.positions`.
    */
   readonly positionLink?: PositionLink | undefined;
   /** For a source whose messages can move to another reader. Call its methods at each rebalance. */
@@ -302,6 +303,8 @@ export interface MiddlewareContext<Capabilities> extends OpenContext {
   readonly below: Capabilities;
   /** The resolved nested endpoints, in the order returned by `MiddlewareDefinition.children`. */
   readonly children: readonly ChildDescription[];
+  /** On an input: opens a probe of the source's backlog, which the caller closes. See `EndpointDefinition.openBacklog`. */
+  readonly openBacklog?: (() => Promise<BacklogProbe | undefined>) | undefined;
 }
 
 /** An endpoint with its validated options and some of its middlewares, innermost first. */

@@ -74,6 +74,11 @@ export interface MessageEffects {
    */
   readonly losesPositions?: boolean;
   /**
+   * Whether it stores `MessageBatch.positions` with its state, and does not apply a message twice. Default: `false`. Its
+   * `hazard` then holds only where the positions do not reach it. See `PositionLink.steps`.
+   */
+  readonly storesPositions?: boolean;
+  /**
    * Whether it treats a batch as a unit. Default: `false`, which lets the route divide a batch to acknowledge slow work
    * in parts.
    */

@@ -33,8 +33,12 @@ export interface StateStore {
   /**
    * Writes entries. Returns one result per write, by index; a failed `expectedVersion` is a `conflict`, not an error.
    * Writes of one call that name the same key are applied in order.
+   * @param options With `atomic`, the keys are distinct, and a crash leaves all writes or none. If one condition fails, nothing
+   *   is written and every result is a `conflict`. Pass it only to a store with `hasAtomicWrites`.
    */
-  putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]>;
+  putMany(writes: readonly StateWrite[], options?: { readonly atomic?: boolean }): Promise<readonly WriteResult[]>;
+  /** Whether `putMany` obeys `atomic`. Default: `false`. */
+  readonly hasAtomicWrites?: boolean | undefined;
   /** Deletes entries, and ignores keys that do not exist. */
   deleteMany(keys: readonly string[]): Promise<void>;
   /** Releases the store's connections and files. It must be idempotent. */

@@ -292,10 +292,12 @@ type OpenLayer<Layer, Capabilities> = (
 /** Opens the middlewares of an endpoint from the inside out. If one fails to open, closes the layers below it. */
 async function openMiddlewares<Layer extends Closable, Capabilities>(
   innermost: Layer,
-  { type, config, hints, side, middlewares }: ResolvedEndpoint,
+  resolved: ResolvedEndpoint,
   scope: OpenScope,
   openLayer: OpenLayer<Layer, Capabilities>,
 ): Promise<Layer> {
+  const { type, config, hints, side, middlewares } = resolved;
+  const probe = () => openBacklog({ name: scope.route, input: resolved }, scope.bridge, scope.sessions, scope.signal);
   const innermostFirst = side === "input" ? middlewares.toReversed() : middlewares;
   let outermost = innermost;
 
@@ -310,6 +312,7 @@ async function openMiddlewares<Layer extends Closable, Capabilities>(
         endpoint: { type, config, hints, middlewares: innermostFirst.slice(0, index) },
         below: below as Capabilities,
         children: middleware.children,
+        openBacklog: side === "input" ? probe : undefined,
       };
       outermost = await openUnlessAborted(scope, () => openLayer(middleware, inner, context));
     } catch (error) {
