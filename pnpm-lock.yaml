@@ -1103,6 +1103,19 @@ importers:
         specifier: workspace:*
         version: link:../core
 
+  packages/reducers:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../json
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../core
+
   packages/sdk:
     dependencies:
       '@mqb/json':
@@ -1180,6 +1193,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../../packages/json
+      '@mqb/reducers':
+        specifier: workspace:*
+        version: link:../../packages/reducers
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk

@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
 import { FieldKind, type JsonPath } from "@mqb/json";
+import type { FieldReader, Reducer } from "@mqb/reducers";
 import type { Clock, MessageBatch } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { FieldReader } from "./field-reader.ts";
 import type { Key } from "./key.ts";
-import type { Reducer } from "./reducers/reducer.ts";
 import type { CachedState, States } from "./states.ts";
 
 /** One aggregate: its key, its computation and its target field. */

@@ -1,4 +1,5 @@
 import { parsePath } from "@mqb/json";
+import { FieldReader } from "@mqb/reducers";
 import {
   type CheckContext,
   type Diagnostic,
@@ -19,7 +20,6 @@ import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
 import { compileEntries } from "./entries.ts";
 import { invalidConfig } from "./errors.ts";
-import { FieldReader } from "./field-reader.ts";
 import { leaseKey } from "./key.ts";
 import { acquireWriterLease } from "./modes/lease.ts";
 import type { Mode } from "./modes/mode.ts";

@@ -1,16 +1,12 @@
 import { type JsonPath, parsePath } from "@mqb/json";
-import { type Clock, isMqbError, type MqbError } from "@mqb/sdk";
+import { type Builtin, FieldsReducer, parseBuiltin, Paths, type Reducer } from "@mqb/reducers";
+import { type Clock, isMqbError, type MqbError, type MqbErrorOptions } from "@mqb/sdk";
 import type { ExpressionCompiler } from "@mqb/sdk/unstable";
 import type { Entry } from "./aggregator.ts";
-import type { Builtin } from "./builtin/basic.ts";
-import { parseBuiltin } from "./builtin/parse.ts";
 import type { AggregateSettings, EntrySettings } from "./config.ts";
-import { invalidConfig } from "./errors.ts";
-import { Paths } from "./field-reader.ts";
+import { errors, invalidConfig } from "./errors.ts";
 import { compileKey, type Key } from "./key.ts";
-import { ExpressionReducer } from "./reducers/expression.ts";
-import { FieldsReducer } from "./reducers/fields.ts";
-import type { Reducer } from "./reducers/reducer.ts";
+import { ExpressionReducer } from "./expression.ts";
 
 export interface Entries {
   readonly entries: readonly Entry[];
@@ -141,11 +137,14 @@ class EntryCompiler {
     const builtins = new Map<string, Builtin>();
     let valid = true;
     for (const [name, text] of Object.entries(input)) {
-      const builtin = this.attempt([...at, "fields", name], () => parseBuiltin(name, text));
+      const builtin = this.attempt([...at, "fields", name], () => parseBuiltin("aggregate", name, text));
       if (builtin) builtins.set(name, builtin);
       else valid = false;
     }
-    return valid ? (new FieldsReducer(builtins, into, this.settings.time != null, this.paths) as Reducer) : undefined;
+    const unreadable = (reason: string, options: MqbErrorOptions): Error => errors.STATE({ into, reason }, options);
+    return valid
+      ? (new FieldsReducer(builtins, unreadable, this.settings.time != null, this.paths) as Reducer)
+      : undefined;
   }
 
   private intoPath(into: string): JsonPath {

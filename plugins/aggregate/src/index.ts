@@ -1,6 +1,6 @@
+import { OVERWRITE } from "@mqb/reducers";
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { aggregate } from "./definition.ts";
-import { OVERWRITE } from "./field-reader.ts";
 
 export type { AggregateConfig } from "./config.ts";
 export { errors } from "./errors.ts";

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { parsePath } from "@mqb/json";
+import type { FieldReader, Paths } from "@mqb/reducers";
 import { type Clock, Template } from "@mqb/sdk";
 import { parseTemplate, type Segment } from "@mqb/sdk/unstable";
 import { invalidConfig } from "./errors.ts";
-import type { FieldReader, Paths } from "./field-reader.ts";
 
 /** Returns a message's key, or undefined if one of its values is missing or null. */
 export type Key = (reader: FieldReader) => string | undefined;

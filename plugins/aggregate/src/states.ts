@@ -1,8 +1,8 @@
+import type { Reducer } from "@mqb/reducers";
 import type { StateStore, WriteResult } from "@mqb/sdk";
 import { rethrowFormatError } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 import { toStoreKey } from "./key.ts";
-import type { Reducer } from "./reducers/reducer.ts";
 
 /** A cached state. */
 export interface CachedState {

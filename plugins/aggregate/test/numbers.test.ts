@@ -1,5 +1,5 @@
+import { add, compare, type Exact, formatExact, readExact } from "@mqb/reducers";
 import { describe, expect, it } from "vitest";
-import { add, compare, type Exact, formatExact, readExact } from "../src/number/exact.ts";
 import { byK, results } from "./setup.ts";
 
 const read = (text: string): Exact => readExact(text)!;

@@ -1,7 +1,7 @@
+import { FieldReader, Paths } from "@mqb/reducers";
 import { batchOf, Message } from "@mqb/sdk";
 import { FakeClock } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
-import { FieldReader, Paths } from "../src/field-reader.ts";
 import { aggregateAll, batchFrom, byK, contextWith, never, openOutput, results } from "./setup.ts";
 
 const T = 1_700_000_000;

@@ -1,10 +1,9 @@
 import { isJsonArray, JsonNumber, parseJson } from "@mqb/json";
 import { readUnixTime } from "@mqb/sdk/tables";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { Builtin, Slots, Step } from "../builtin/basic.ts";
-import { errors } from "../errors.ts";
-import type { FieldReader, Paths } from "../field-reader.ts";
-import { type Exact, formatExact, isBounded, readExact, toDouble } from "../number/exact.ts";
+import type { Builtin, Slots, Step } from "./builtin/basic.ts";
+import type { FieldReader, Paths } from "./field-reader.ts";
+import { type Exact, formatExact, isBounded, readExact, toDouble } from "./exact.ts";
 import type { Reducer } from "./reducer.ts";
 
 interface Field {
@@ -17,6 +16,9 @@ interface Field {
   readonly prefix: Buffer;
 }
 
+/** Creates the error for a stored state that cannot be loaded. */
+type Unreadable = (reason: string, options: { readonly cause?: unknown }) => Error;
+
 const CLOSE = 0x7d;
 
 const YEAR_10000_SECONDS = 253_402_300_800;
@@ -26,7 +28,7 @@ export class FieldsReducer implements Reducer<Slots> {
   readonly timed: boolean;
   reason = "";
   late = false;
-  private readonly into: string;
+  private readonly unreadable: Unreadable;
   /** Times come from the messages instead of the clock. */
   private readonly ordered: boolean;
   private readonly fields: readonly Field[];
@@ -34,8 +36,8 @@ export class FieldsReducer implements Reducer<Slots> {
   private readonly values: Exact[];
   private readonly step: Step = { first: true, late: false, distance: 0 };
 
-  constructor(builtins: ReadonlyMap<string, Builtin>, into: string, ordered: boolean, paths: Paths) {
-    this.into = into;
+  constructor(builtins: ReadonlyMap<string, Builtin>, unreadable: Unreadable, ordered: boolean, paths: Paths) {
+    this.unreadable = unreadable;
     this.ordered = ordered;
     let at = 0;
     this.fields = [...builtins]
@@ -91,7 +93,7 @@ export class FieldsReducer implements Reducer<Slots> {
 
   load(json: Uint8Array): Slots {
     const invalid = (reason: string, cause?: unknown): Error =>
-      errors.STATE({ into: this.into, reason }, cause === undefined ? {} : { cause });
+      this.unreadable(reason, cause === undefined ? {} : { cause });
     let stored: ReturnType<typeof parseJson>;
     try {
       stored = parseJson(json);

@@ -1,5 +1,5 @@
 import type { JsonPath } from "@mqb/json";
-import { type Exact, formatDouble, toDouble } from "../number/exact.ts";
+import { type Exact, formatDouble, toDouble } from "../exact.ts";
 import type { Builtin, Slots, Step } from "./basic.ts";
 
 /** How old values decay: by a smoothing factor per message, or by a half-life in seconds. */

@@ -1,7 +1,6 @@
 import { type JsonPath, parsePath } from "@mqb/json";
-import { isMqbError } from "@mqb/sdk";
+import { errors, isMqbError } from "@mqb/sdk";
 import { DURATION_UNITS, readDuration } from "@mqb/sdk/tables";
-import { invalidConfig } from "../errors.ts";
 import type { Builtin } from "./basic.ts";
 import { Count, latest, Mean, maximum, minimum, Selected, Sum } from "./basic.ts";
 import { type Decay, Decayed, Ema, Variance } from "./decay.ts";
@@ -46,10 +45,13 @@ const BUILTINS = new Map<string, Signature>([
   ],
 ]);
 
-/** Parses a call such as `sum(reading)`. Throws a `config` error that names the field. */
-export function parseBuiltin(field: string, source: string): Builtin {
+/** Parses a call such as `sum(reading)`. Throws a `config` error that names the step and the field. */
+export function parseBuiltin(step: string, field: string, source: string): Builtin {
   const invalid = (reason: string): Error =>
-    invalidConfig(`fields.${field}: "${source}" is not a built-in aggregate: ${reason}`);
+    errors.INVALID_CONFIG({
+      target: step,
+      reason: `fields.${field}: "${source}" is not a built-in aggregate: ${reason}`,
+    });
   const [, name, argumentList] = /^\s*([A-Za-z_]\w*)\s*(?:\(([^()]*)\)\s*)?$/.exec(source) ?? [];
   if (name === undefined) throw invalid("it must be a name, or name(input, …)");
   const signature = BUILTINS.get(name);

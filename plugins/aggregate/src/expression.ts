@@ -1,8 +1,7 @@
+import type { FieldReader, Reducer } from "@mqb/reducers";
 import { describeError } from "@mqb/sdk";
 import type { Computation, GrowingBuffer } from "@mqb/sdk/unstable";
-import { errors } from "../errors.ts";
-import type { FieldReader } from "../field-reader.ts";
-import type { Reducer } from "./reducer.ts";
+import { errors } from "./errors.ts";
 
 /** Stops a state that grows with every message before it exhausts memory. */
 const MAX_STATE_LENGTH = 1024 * 1024;

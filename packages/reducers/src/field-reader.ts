@@ -15,7 +15,7 @@ import {
 import type { MessageBatch, MqbError } from "@mqb/sdk";
 import { type DateTime, readAnyTime, readExtendedJsonDate } from "@mqb/sdk/tables";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import { type Exact, readExact } from "./number/exact.ts";
+import { type Exact, readExact } from "./exact.ts";
 
 /** The distinct payload fields that an aggregate reads, which are located in one pass. */
 export class Paths {

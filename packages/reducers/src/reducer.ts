@@ -1,5 +1,5 @@
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { FieldReader } from "../field-reader.ts";
+import type { FieldReader } from "./field-reader.ts";
 
 /** How the states of one entry are computed, serialized and stored. */
 export interface Reducer<State = unknown> {

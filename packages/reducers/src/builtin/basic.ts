@@ -1,5 +1,5 @@
 import type { JsonPath } from "@mqb/json";
-import { add, compare, type Exact, formatDouble, formatExact, toDouble } from "../number/exact.ts";
+import { add, compare, type Exact, formatDouble, formatExact, toDouble } from "../exact.ts";
 
 /** The numeric state of all fields of an entry, concatenated. */
 export type Slots = Exact[];
