@@ -114,6 +114,7 @@ export { FieldWatch, listsAllFields, templateReferences } from "./stage/field-wa
 export { type BatchPositions, NO_POSITIONS, type StoredOffsets } from "@mqb/core/plugin";
 export { Coverage } from "./position/coverage.ts";
 export { checkpointHolder } from "./position/start-log.ts";
+export { type BatchCoverage, type CheckedBatch, type CoverageTexts, StepCoverage } from "./position/step-coverage.ts";
 export { copyPositionName } from "./state/position-names.ts";
 
 // Checkpoints, leases and the files and tables that store them.
