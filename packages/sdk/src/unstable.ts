@@ -39,6 +39,7 @@ export { ReconnectingPublisher } from "./sink/reconnecting-publisher.ts";
 
 // Middlewares: the parts of `batchStage`.
 export { stageConsumer } from "./stage/input.ts";
+export { ReadAhead } from "./stage/read-ahead.ts";
 export { settleNacked } from "./stage/settle-nacked.ts";
 export type {} from "./stage/unsafe-members.ts";
 

@@ -9,10 +9,9 @@ import {
   sleep,
   wrapConsumer,
 } from "@mqb/sdk";
-import { BufferedPublisher } from "@mqb/sdk/unstable";
+import { BufferedPublisher, ReadAhead } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { joinDeliveries } from "./batch/join.ts";
-import { ReadAhead } from "./batch/read-ahead.ts";
 
 const bufferSchema = z
   .strictObject({

@@ -9,7 +9,7 @@ import {
   wrapConsumer,
 } from "@mqb/sdk";
 import { joinDeliveries } from "../batch/join.ts";
-import { ReadAhead } from "../batch/read-ahead.ts";
+import { ReadAhead } from "@mqb/sdk/unstable";
 
 /** Refilling stops at this ratio, because the remainder would take many small reads. */
 const MIN_FILL_RATIO = 3 / 4;

@@ -13,7 +13,7 @@ import {
   type MiddlewareContext,
   NACK,
 } from "@mqb/sdk";
-import { ReadAhead } from "../batch/read-ahead.ts";
+import { ReadAhead } from "@mqb/sdk/unstable";
 import { statusWith } from "../composite.ts";
 import { errors } from "../errors.ts";
 import { CommitTracker } from "./commit-tracker.ts";

@@ -1,4 +1,5 @@
-import { type Clock, type Consumer, type Delivery, type InputCapabilities, Notifier, onAbort } from "@mqb/sdk";
+import { type Clock, type Consumer, type Delivery, type InputCapabilities, onAbort } from "@mqb/core/plugin";
+import { Notifier } from "../async.ts";
 
 interface Read {
   readonly result: Promise<Delivery>;

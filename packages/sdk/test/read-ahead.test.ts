@@ -1,9 +1,10 @@
-import type { Consumer, Delivery } from "@mqb/core/plugin";
+import { type Consumer, type Delivery, MqbError } from "@mqb/core/plugin";
 import { FakeClock, messageBatch, ScriptedConsumer, texts, within } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { ReadAhead } from "../../src/batch/read-ahead.ts";
-import { connectionLost } from "../failures.ts";
-import { NEVER } from "../setup.ts";
+import { ReadAhead } from "../src/stage/read-ahead.ts";
+
+const NEVER = new AbortController().signal;
+const connectionLost = new MqbError("TEST_LOST", "connection", "the connection was lost");
 
 function setUp(durable: boolean, source: Consumer = new ScriptedConsumer()) {
   const clock = new FakeClock();
