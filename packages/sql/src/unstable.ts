@@ -22,6 +22,7 @@ export type * from "./contract/table.ts";
 export { requireFilePerTable, withStandardFormat } from "./commands/copy.ts";
 export { CopyBatch, changeMetadata, copyColumnOf, copyLinesOf, isCopyPipeOffered, linesOf } from "./copy-pipe.ts";
 export { driverFor, requiringTable, settingsOf, textRows, toDescription } from "./connection/database.ts";
+export { type DueDialect, STANDARD_DUE_DIALECT } from "./due/dialect.ts";
 export { sqlx } from "./endpoint.ts";
 export { errors as sqlErrors, invalidConfig, rejected, rejectedStatement } from "./errors.ts";
 export { captureIdentity, databaseLocation } from "./identity.ts";

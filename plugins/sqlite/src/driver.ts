@@ -1,4 +1,5 @@
-import { existsSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { PRIVATE_MODES } from "@mqb/sdk/unstable";
 import { type ConnectContext, invalidConfig, type SqlDatabase, type SqlDriver } from "@mqb/sql/unstable";
@@ -11,6 +12,7 @@ import { absolute, type Location, parseLocation } from "./client/url.ts";
 import { sqliteDatabase } from "./database.ts";
 import { dialect } from "./dialect/dialect.ts";
 import { sqliteErrors } from "./errors.ts";
+import { checkStoreFile } from "./store-file.ts";
 
 export const sqliteDriver: SqlDriver = {
   dialect,
@@ -35,15 +37,26 @@ export const sqliteDriver: SqlDriver = {
     if (typeof location === "string" || location.mode === "memory") return false;
     return mayCreate(location, create) && !existsSync(absolute(location, baseDir));
   },
-  connect: ({ url, create, isOutbox, acquireTimeoutMs }, context) =>
-    connect(url, {
+  connect({ url, create, isOutbox, holdsState, acquireTimeoutMs }, context) {
+    if (holdsState) return connectToStore(url, context);
+    return connect(url, {
       ...context,
       create,
       isOutbox,
       isPrivate: context.storesDeadLetters,
       lockTimeoutMs: acquireTimeoutMs,
-    }),
+    });
+  },
 };
+
+/** Opens a database that holds state, and creates it if it is missing. */
+export async function connectToStore(
+  url: string,
+  context: Pick<Options, "baseDir" | "readOnly" | "assertWritable"> & Partial<Pick<ConnectContext, "log">>,
+): Promise<SqlDatabase> {
+  checkStoreFile(url, context.baseDir, context.log);
+  return await connect(url, { ...context, create: true, isPrivate: true, lockTimeoutMs: 30_000, holdsState: true });
+}
 
 export function target(url: string): string {
   return url.replace(/\?.*$/s, "");
@@ -56,8 +69,8 @@ interface Options extends Pick<ConnectContext, "readOnly" | "assertWritable"> {
   readonly baseDir: string;
   readonly create: boolean;
   readonly lockTimeoutMs: number;
-  /** Enables WAL mode if the file is created. */
-  readonly writeAhead?: boolean;
+  /** A new file gets its folder, and WAL mode. */
+  readonly holdsState?: boolean;
 }
 
 /** Opens a database. Throws a `config` error if the file is missing or is not a database. */
@@ -78,7 +91,7 @@ export async function connect(url: string, options: Options): Promise<SqlDatabas
 }
 
 async function openSession(url: string, options: Options): Promise<Session> {
-  const { baseDir, create, lockTimeoutMs, writeAhead = false } = options;
+  const { baseDir, create, lockTimeoutMs, holdsState = false } = options;
   const location = parseLocation(url);
   if (typeof location === "string") throw invalidConfig(`url: ${location}`);
   const { mode } = location;
@@ -89,6 +102,7 @@ async function openSession(url: string, options: Options): Promise<Session> {
   if (path !== ":memory:" && mode !== "ro" && !options.readOnly) options.assertWritable?.(path);
   let connection: Connection | undefined;
   try {
+    if (isNew && holdsState) mkdirSync(dirname(path), { recursive: true, mode: PRIVATE_MODES.directory });
     // SQLite gives its log files the mode of the database. Closing an existing file would release this process's locks on it.
     if (isNew && options.isPrivate && !existsSync(path))
       writeFileSync(path, "", { flag: "a", mode: PRIVATE_MODES.file });
@@ -103,7 +117,7 @@ async function openSession(url: string, options: Options): Promise<Session> {
       opened.afterClose,
       path === ":memory:" ? undefined : watchName(realpathSync(path)),
     );
-    if (writeAhead && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
+    if (holdsState && isNew) await session.use(() => session.prepare("PRAGMA journal_mode = WAL").get());
     // Only a read detects that a file is not a database.
     await session.use(() => session.prepare("SELECT count(*) FROM sqlite_master").get());
     // The default depends on how SQLite was built. With a lower one, a power failure could lose acknowledged rows.

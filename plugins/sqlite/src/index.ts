@@ -1,8 +1,7 @@
 import { API_VERSION, definePlugin } from "@mqb/sdk";
 import { SQL_CONTROL_KEYS, sqlScheme, sqlStateStore, sqlx } from "@mqb/sql/unstable";
 import { URL_PARAMETERS } from "./client/url.ts";
-import { connect, sqliteDriver, target } from "./driver.ts";
-import { checkStoreFile } from "./store-file.ts";
+import { connectToStore, sqliteDriver, target } from "./driver.ts";
 
 export type { SqlxOptions } from "@mqb/sql";
 export { sqliteErrors } from "./errors.ts";
@@ -27,16 +26,7 @@ export default definePlugin({
       bytesType: "BLOB",
       target,
       isMissing: (url, baseDir) => sqliteDriver.wouldCreate!({ url, create: true }, baseDir),
-      async connect(url, context) {
-        checkStoreFile(url, context.baseDir, context.log);
-        return await connect(url, {
-          ...context,
-          create: true,
-          isPrivate: true,
-          lockTimeoutMs: 30_000,
-          writeAhead: true,
-        });
-      },
+      connect: connectToStore,
     }),
   },
   schemes: { sqlite: sqlScheme("sqlite", URL_PARAMETERS) },

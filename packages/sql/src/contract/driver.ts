@@ -46,6 +46,8 @@ export interface ConnectSettings {
   readonly testBeforeAcquire: boolean;
   /** Apply `IDLE_LEASE_SECONDS` to every transaction. */
   readonly holdsLeases?: boolean;
+  /** The database holds the state of a step. A new file is then private, has a write-ahead log, and gets its folder. */
+  readonly holdsState?: boolean;
   /** The connections read a source: they get the session settings of readers, and their lock waits are not reported. */
   readonly isReader?: boolean;
   /** An application writes to the database too, possibly from this process. */

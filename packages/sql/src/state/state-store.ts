@@ -134,7 +134,7 @@ export function serverStateStore(
   });
 }
 
-function storeConfig(driver: SqlDriver, storeUrl: string): SqlxConfig {
+export function storeConfig(driver: SqlDriver, storeUrl: string): SqlxConfig {
   const url = storeUrl.replace(RESPONSE_TIMEOUT, "");
   const written = RESPONSE_TIMEOUT.exec(storeUrl)?.[1];
   const timeout = responseTimeoutSchema.safeParse(written === undefined ? undefined : Number(written));
@@ -187,7 +187,7 @@ function defaultTable({ isFile }: SqlStoreSetup, options: StoreOptions | undefin
   return isFile ? name : fitIdentifier(name);
 }
 
-function storeTable(name: string, target: string): TableName {
+export function storeTable(name: string, target: string): TableName {
   if (!/^[A-Za-z0-9_]+$/.test(name))
     throw commonErrors.INVALID_CONFIG({
       target: `the state store ${target}`,

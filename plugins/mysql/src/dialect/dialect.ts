@@ -1,4 +1,5 @@
 import type { Dialect } from "@mqb/sql/unstable";
+import { quoteName } from "../literal.ts";
 import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 import { positionLocks } from "./position-locks.ts";
@@ -28,6 +29,15 @@ export const dialect: Dialect = {
     conversions: (text) => (/Incorrect date(?:time)? value/.test(text) ? ["invalid_dates"] : []),
   },
   positionLocks,
+  dueRows: {
+    quote: quoteName,
+    idType: "VARCHAR(255)",
+    textType: "LONGTEXT",
+    tableOptions: "ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin",
+    lockClause: "FOR UPDATE",
+    upsertClause: (columns) =>
+      `ON DUPLICATE KEY UPDATE ${columns.map((name) => `${name} = VALUES(${name})`).join(", ")}`,
+  },
   listForeignKeys,
   listReferences,
   catalog,

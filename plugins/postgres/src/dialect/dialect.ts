@@ -1,4 +1,4 @@
-import type { Dialect } from "@mqb/sql/unstable";
+import { type Dialect, STANDARD_DUE_DIALECT } from "@mqb/sql/unstable";
 import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 import { positionLocks } from "./position-locks.ts";
@@ -43,6 +43,7 @@ export const dialect: Dialect = {
   visibleTables: VISIBLE_TABLES,
   reconcileSequences,
   positionLocks,
+  dueRows: { ...STANDARD_DUE_DIALECT, idType: 'TEXT COLLATE "C"', lockClause: "FOR UPDATE" },
   listForeignKeys,
   listReferences,
   catalog,

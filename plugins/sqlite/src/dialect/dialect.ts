@@ -1,4 +1,4 @@
-import { type Dialect, STANDARD_ROW_LOCKS } from "@mqb/sql/unstable";
+import { type Dialect, STANDARD_DUE_DIALECT, STANDARD_ROW_LOCKS } from "@mqb/sql/unstable";
 import { catalog } from "./catalog.ts";
 import { listForeignKeys, listReferences } from "./foreign-keys.ts";
 
@@ -16,6 +16,7 @@ export const dialect: Dialect = {
     },
   },
   positionLocks: STANDARD_ROW_LOCKS,
+  dueRows: STANDARD_DUE_DIALECT,
   listForeignKeys,
   listReferences,
   catalog,

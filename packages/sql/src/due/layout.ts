@@ -1,0 +1,92 @@
+import type { StoredFormat } from "@mqb/sdk";
+import type { SqlValue } from "../contract/database.ts";
+import type { DueDialect } from "./dialect.ts";
+
+/** The columns that every row has. Times are Unix milliseconds. */
+export interface DueRow {
+  /** At most `MAX_ID_LENGTH` characters, and not empty. Rows that are due at the same time are claimed in this order. */
+  readonly id: string;
+  due_at: number;
+  /** The process that is delivering the row, or an empty string. */
+  claimed_by: string;
+  /** When that claim expires, or 0. */
+  claimed_until: number;
+}
+
+export const MAX_ID_LENGTH = 255;
+export const UNCLAIMED = { claimed_by: "", claimed_until: 0 } as const;
+/** The `id` of the row that holds the header. */
+export const HEADER_ID = "";
+
+type ColumnKind = "integer" | "text";
+
+/** What one step keeps in its table. */
+export interface DueLayout<Row extends DueRow, Header extends object> {
+  /** The step's name, which is part of the table's default name. */
+  readonly step: string;
+  /** The version of the header and of the rows. */
+  readonly format: StoredFormat;
+  readonly columns: { readonly [Name in Exclude<keyof Row, keyof DueRow>]: ColumnKind };
+  /** The header of a new table. A stored header must have all of its members. */
+  readonly header: Header;
+}
+
+/** Builds the statements of one table, and converts its rows. */
+export class DueSql<Row extends DueRow> {
+  /** The quoted name. */
+  readonly table: string;
+  readonly dialect: DueDialect;
+  /** Selects rows for `decode`, and ends with WHERE. */
+  readonly select: string;
+  private readonly columns: readonly (readonly [name: string, kind: ColumnKind])[];
+  private readonly names: readonly string[];
+
+  constructor(table: string, dialect: DueDialect, own: Readonly<Record<string, ColumnKind>>) {
+    this.table = table;
+    this.dialect = dialect;
+    this.columns = Object.entries<ColumnKind>({
+      id: "text",
+      due_at: "integer",
+      claimed_by: "text",
+      claimed_until: "integer",
+      ...own,
+    });
+    this.names = this.columns.map(([name]) => name);
+    this.select = `SELECT ${this.names.join(", ")} FROM ${table} WHERE`;
+  }
+
+  /** The unique constraint is the index for due rows and claims. Unlike CREATE INDEX, it is the same in every dialect. */
+  get create(): string {
+    const { idType, textType, tableOptions } = this.dialect;
+    const columns = this.columns.slice(1).map(([name, kind]) => `${name} ${kind === "text" ? textType : "BIGINT"}`);
+    const all = [`id ${idType} NOT NULL PRIMARY KEY`, ...columns, `header ${textType}`];
+    return `CREATE TABLE IF NOT EXISTS ${this.table} (${all.join(", ")}, UNIQUE (claimed_until, due_at, id)) ${tableOptions}`;
+  }
+
+  upsert(rows: number): string {
+    const { names } = this;
+    const row = `(${names.map(() => "?").join(", ")})`;
+    const values = new Array<string>(rows).fill(row).join(", ");
+    return `INSERT INTO ${this.table} (${names.join(", ")}) VALUES ${values} ${this.dialect.upsertClause(names.slice(1))}`;
+  }
+
+  encode(rows: readonly Row[]): SqlValue[] {
+    const values: SqlValue[] = [];
+    for (const row of rows) {
+      for (const name of this.names) {
+        const value = row[name as keyof Row] as string | number;
+        values.push(typeof value === "number" ? BigInt(value) : value);
+      }
+    }
+    return values;
+  }
+
+  decode(values: readonly SqlValue[]): Row {
+    const row: Record<string, string | number> = {};
+    for (let i = 0; i < values.length; i++) {
+      const [name, kind] = this.columns[i]!;
+      row[name] = kind === "integer" ? Number(values[i]) : String(values[i]);
+    }
+    return row as unknown as Row;
+  }
+}

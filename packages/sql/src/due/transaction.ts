@@ -1,0 +1,98 @@
+import type { SqlDatabase } from "../contract/database.ts";
+import { chunks, placeholders } from "../state/batches.ts";
+import { type DueRow, type DueSql, HEADER_ID } from "./layout.ts";
+
+/** A process that dies delays its claimed rows by this long. */
+export const CLAIM_MS = 30_000;
+
+/** The operations on a `DueTable` while its header row is locked. */
+export class DueTransaction<Row extends DueRow, Header> {
+  /** Changes to it are stored with the transaction. */
+  readonly header: Header;
+  /** When the lock was acquired, in whole milliseconds. */
+  readonly now: number;
+  private readonly execute: SqlDatabase["execute"];
+  private readonly sql: DueSql<Row>;
+  private readonly owner: string;
+
+  constructor(execute: SqlDatabase["execute"], sql: DueSql<Row>, owner: string, header: Header, now: number) {
+    this.execute = execute;
+    this.sql = sql;
+    this.owner = owner;
+    this.header = header;
+    this.now = Math.floor(now);
+  }
+
+  /** Returns the rows that exist, by id. */
+  async get(ids: readonly string[]): Promise<Map<string, Row>> {
+    const rows = new Map<string, Row>();
+    for (const chunk of chunks(ids)) {
+      for (const values of await this.execute(`${this.sql.select} id IN (${placeholders(chunk)})`, chunk)) {
+        const row = this.sql.decode(values);
+        rows.set(row.id, row);
+      }
+    }
+    return rows;
+  }
+
+  /** Returns the unclaimed rows that are due at `time`, the earliest first. It first ends the expired claims of others. */
+  async findDue(time: number, limit: number): Promise<Row[]> {
+    await this.update(RELEASE, `${CLAIMED} AND claimed_until <= ${this.now} AND claimed_by <> ?`, this.owner);
+    const condition = `claimed_until = 0 AND due_at <= ${Math.floor(time)}`;
+    const found = await this.execute(`${this.sql.select} ${condition} ORDER BY due_at, id LIMIT ${limit}`, []);
+    return found.map((values) => this.sql.decode(values));
+  }
+
+  /** Inserts or replaces rows. */
+  async put(rows: readonly Row[]): Promise<void> {
+    for (const chunk of chunks(rows)) await this.execute(this.sql.upsert(chunk.length), this.sql.encode(chunk));
+  }
+
+  async delete(ids: readonly string[]): Promise<void> {
+    for (const chunk of chunks(ids))
+      await this.execute(`DELETE FROM ${this.sql.table} WHERE id IN (${placeholders(chunk)})`, chunk);
+  }
+
+  /** Changes all rows that meet a condition. Both parts are SQL. */
+  async update(assignments: string, condition: string, ...values: string[]): Promise<void> {
+    await this.execute(`UPDATE ${this.sql.table} SET ${assignments} WHERE ${condition}`, values);
+  }
+
+  hasRows(): Promise<boolean> {
+    return this.exists("id > ?", HEADER_ID);
+  }
+
+  /** Stores the rows as claimed by this process, until it stores them as `UNCLAIMED` or closes the table. */
+  claim(rows: readonly Row[]): Promise<void> {
+    for (const row of rows) {
+      row.claimed_by = this.owner;
+      row.claimed_until = this.now + CLAIM_MS;
+    }
+    return this.put(rows);
+  }
+
+  /** It is `false` if the claim has expired, so that another process may have delivered the row. */
+  holdsClaim(row: Row): boolean {
+    return row.claimed_by === this.owner;
+  }
+
+  hasClaimsOfOthers(): Promise<boolean> {
+    return this.exists(`${CLAIMED} AND claimed_by <> ?`, this.owner);
+  }
+
+  renewClaims(): Promise<void> {
+    return this.update(`claimed_until = ${this.now + CLAIM_MS}`, OWN_CLAIM, this.owner);
+  }
+
+  releaseClaims(): Promise<void> {
+    return this.update(RELEASE, OWN_CLAIM, this.owner);
+  }
+
+  private async exists(condition: string, value: string): Promise<boolean> {
+    return (await this.execute(`SELECT id FROM ${this.sql.table} WHERE ${condition} LIMIT 1`, [value])).length > 0;
+  }
+}
+
+const CLAIMED = "claimed_until > 0";
+const OWN_CLAIM = `${CLAIMED} AND claimed_by = ?`;
+const RELEASE = "claimed_by = '', claimed_until = 0";
