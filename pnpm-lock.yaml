@@ -499,6 +499,9 @@ importers:
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
       '@mqb/zeromq':
         specifier: workspace:*
         version: link:../../plugins/zeromq
@@ -2453,6 +2456,43 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  plugins/window:
+    dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
+      '@mqb/reducers':
+        specifier: workspace:*
+        version: link:../../packages/reducers
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.4
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/mysql':
+        specifier: workspace:*
+        version: link:../mysql
+      '@mqb/postgres':
+        specifier: workspace:*
+        version: link:../postgres
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
 
   plugins/zeromq:
     dependencies:
@@ -9844,9 +9884,6 @@ packages:
     peerDependencies:
       zod: ^3.25.28 || ^4
 
-  zod@4.6.7:
-    resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
-
   zod@4.7.4:
     resolution: {integrity: sha512-Zg2ELt04O4gl2YtJPEsC5je428+/edPpaegUxHdqZ39kj+NrVK3wQVhm10bcAXkr5fRwSLjLrExl6IiUnJnJyA==}
 
@@ -13767,7 +13804,7 @@ snapshots:
       package-manager-detector: 1.9.0
       parse-standard-args: 0.7.0
       tinyexec: 1.4.0
-      zod: 4.6.7
+      zod: 4.7.4
 
   formdata-polyfill@4.0.10:
     dependencies:
@@ -16361,8 +16398,6 @@ snapshots:
   zod-to-json-schema@3.25.2(zod@4.7.4):
     dependencies:
       zod: 4.7.4
-
-  zod@4.6.7: {}
 
   zod@4.7.4: {}
 

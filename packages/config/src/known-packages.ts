@@ -112,6 +112,7 @@ const PACKAGES: Readonly<Record<string, ProvidedNames>> = {
   "@mqb/lookup": { middlewares: ["lookup"] },
   "@mqb/dedup": { middlewares: ["deduplication", "dedup", "dedupe"] },
   "@mqb/aggregate": { middlewares: ["aggregate"] },
+  "@mqb/window": { middlewares: ["window"] },
   "@mqb/encryption": { middlewares: ["encryption"] },
   "@mqb/compression": { middlewares: ["compression"] },
   "@mqb/debezium": { middlewares: ["debezium"] },

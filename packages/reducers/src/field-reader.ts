@@ -111,11 +111,11 @@ export class FieldReader {
 
   /** Returns the time at a slot in Unix seconds, or undefined. */
   time(slot: number): number | undefined {
-    const time = this.#time(slot);
+    const time = this.dateTime(slot);
     return time && Math.floor(time.epochMilliseconds / 1000) + time.nanoseconds / 1e9;
   }
 
-  #time(slot: number): DateTime | undefined {
+  dateTime(slot: number): DateTime | undefined {
     switch (this.kind(slot)) {
       case FieldKind.number:
         return readAnyTime(this.#fields.literal(slot));

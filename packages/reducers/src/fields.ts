@@ -7,6 +7,7 @@ import { type Exact, formatExact, isBounded, readExact, toDouble } from "./exact
 import type { Reducer } from "./reducer.ts";
 
 interface Field {
+  readonly name: string;
   readonly builtin: Builtin;
   /** The index of its first state slot. */
   readonly at: number;
@@ -44,7 +45,7 @@ export class FieldsReducer implements Reducer<Slots> {
       .sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
       .map(([name, builtin], index): Field => {
         const slot = builtin.path ? paths.slot(builtin.path) : -1;
-        const field = { builtin, at, slot, prefix: prefixOf(name, index) };
+        const field = { name, builtin, at, slot, prefix: prefixOf(name, index) };
         at += builtin.slots;
         return field;
       });
@@ -89,6 +90,12 @@ export class FieldsReducer implements Reducer<Slots> {
     }
     out.byte(CLOSE);
     return true;
+  }
+
+  /** Returns the result of one field as JSON, without decay. */
+  result(slots: Slots, name: string): string {
+    const { builtin, at } = this.fields.find((field) => field.name === name)!;
+    return builtin.result(slots, at, 0);
   }
 
   load(json: Uint8Array): Slots {

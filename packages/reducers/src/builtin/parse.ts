@@ -46,7 +46,7 @@ const BUILTINS = new Map<string, Signature>([
 ]);
 
 /** Parses a call such as `sum(reading)`. Throws a `config` error that names the step and the field. */
-export function parseBuiltin(step: string, field: string, source: string): Builtin {
+export function parseBuiltin(step: string, field: string, source: string): Builtin & { readonly name: string } {
   const invalid = (reason: string): Error =>
     errors.INVALID_CONFIG({
       target: step,
@@ -60,7 +60,7 @@ export function parseBuiltin(step: string, field: string, source: string): Built
     argumentList === undefined || argumentList.trim() === "" ? [] : argumentList.split(",").map((arg) => arg.trim());
   if (args.length !== signature.arity || args.includes("")) throw invalid(`${name} is written ${signature.usage}`);
   try {
-    return signature.create(args);
+    return Object.assign(signature.create(args), { name });
   } catch (error) {
     if (error instanceof ArgumentError) throw invalid(error.message);
     throw isMqbError(error) ? invalid(error.message) : error;

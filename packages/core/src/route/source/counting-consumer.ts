@@ -19,6 +19,7 @@ export function countingConsumer(inner: Consumer, accounting: Accounting): Consu
       commit(dispositions) {
         if (dispositions?.some(({ type }) => type === "nack")) source.rereads += 1;
         else if (batch.length > 0) source.acks += 1;
+        source.ackedMessages += dispositions?.filter(({ type }) => type !== "nack").length ?? batch.length;
         return delivery.commit(dispositions);
       },
     };

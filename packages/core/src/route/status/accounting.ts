@@ -43,6 +43,8 @@ export interface SourceActivity {
   reads: number;
   /** Non-empty batches committed without a nack. */
   acks: number;
+  /** Messages committed without a nack, except through `unsafeDetach`. */
+  ackedMessages: number;
   /** Commits that invalidate an earlier end of input: nacks, and acks that may reopen a prefetch window. */
   rereads: number;
   /** The sum of `retainedBytes` over the received batches. */
@@ -123,7 +125,7 @@ export class Accounting {
     this.advice = advice ?? parent?.advice;
     this.ownPolicy = policy;
     this.requests = requests ?? parent?.requests;
-    this.source = source ?? { reads: 0, acks: 0, rereads: 0, bytes: 0 };
+    this.source = source ?? { reads: 0, acks: 0, ackedMessages: 0, rereads: 0, bytes: 0 };
   }
 
   get policy(): FailurePolicy {
@@ -293,6 +295,7 @@ export class NestedAccounting extends Accounting {
 export function sideInputAccounting({ source }: Accounting): Accounting {
   const shared: SourceActivity = {
     acks: 0,
+    ackedMessages: 0,
     rereads: 0,
     bytes: 0,
     get reads() {

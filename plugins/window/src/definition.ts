@@ -1,0 +1,148 @@
+import {
+  type CheckContext,
+  type Diagnostic,
+  defineMiddleware,
+  diagnosticOf,
+  type InputCapabilities,
+  type MessageEffects,
+  type MessagePart,
+  type OutputCapabilities,
+} from "@mqb/sdk";
+import { type ColumnDescription, readDuration, type TableDescription } from "@mqb/sdk/tables";
+import { declareFieldUses } from "@mqb/sdk/unstable";
+import { isTemporaryStore } from "@mqb/sql/due";
+import { type WindowSettings, windowSchema } from "./config.ts";
+import { windowConsumer } from "./consumer.ts";
+import { errors, invalidConfig } from "./errors.ts";
+import { checkOptions, type Plan, planOf, WINDOW_START } from "./plan.ts";
+import { Store } from "./store.ts";
+
+const KEEP_MS = 86_400_000;
+
+export const window = defineMiddleware({
+  description: "Turns messages into one row of totals per key and time window, such as per sensor and minute",
+  schema: windowSchema,
+  readOnly: true,
+  describesUnknownInput: true,
+  check,
+  effects,
+  inputCapabilities,
+  describe: (table, settings) => describeRows(table, planOf(settings)),
+  async input(source, settings: WindowSettings, context) {
+    const plan = planOf(settings);
+    declareFieldUses(context, { reads: [{ paths: plan.paths.list }] });
+    const store = await Store.open(settings.store!, plan, context);
+
+    // Such a source may continue after a reconnect or start again, and nothing tells which.
+    const { hasEnded, hasCountedWithoutPosition } = store.run;
+    if (store.sendsAll && isReadAgain(context.below) && hasCountedWithoutPosition && !hasEnded) {
+      await store.close();
+      throw errors.INTERRUPTED({});
+    }
+    return windowConsumer(source, store, keepMsOf(settings, plan, context.routeOutput), context);
+  },
+  commands: {
+    state: ({ store }: WindowSettings) => ({
+      store: store ?? undefined,
+      consequence: "each process sends rows for only its own messages",
+    }),
+  },
+});
+
+/** How long a sent row can be corrected. By default that is possible only if the target replaces the row. */
+export function keepMsOf({ keep }: WindowSettings, plan: Plan, target: OutputCapabilities | undefined): number {
+  if (keep != null) return readDuration(keep)!;
+  if (!target?.idempotent || !target.idempotent.values) return 0;
+
+  const { key } = target.idempotent;
+  const isInKey = ({ name }: { readonly name: string }): boolean => key.includes(`payload:${name}`);
+  return isInKey({ name: WINDOW_START }) && plan.keys.every(isInKey) && !plan.totals.some(isInKey) ? KEEP_MS : 0;
+}
+
+function check(settings: WindowSettings, { middlewares, path }: CheckContext): Diagnostic[] {
+  const diagnostics = checkOptions(settings);
+  const refuse = (reason: string, hint: string): number =>
+    diagnostics.push(diagnosticOf([], invalidConfig(reason, hint)));
+
+  if (settings.store == null)
+    refuse(
+      "store is missing: messages are acknowledged before their row is sent, so the rows must outlast the process",
+      "add store: sqlite:/var/lib/mqb/windows.db on a persistent disk, or store: postgres://HOST/DATABASE, which replicas can share",
+    );
+  // The source's backlog does not show the rows that are waiting in an earlier window.
+  if (middlewares.filter((name) => name === "window").length > 1)
+    refuse("a route can have only one window", "write one route for each length");
+  if (/^input\.(?!middlewares)/.test(path))
+    refuse("it cannot belong to a nested source", "move it to the steps of the route");
+  return diagnostics;
+}
+
+function effects(settings: WindowSettings): MessageEffects {
+  const reads = planOf(settings).paths.list.map((path): MessagePart => `payload:${path[0]}`);
+  return {
+    writes: { payload: reads, id: reads, metadata: [] },
+    storesPositions: true,
+    losesPositions: true,
+    hazard: {
+      reason: "counts the unacknowledged messages again after a crash",
+      summary: "a crash can count messages twice",
+      remedy: "read from Kafka, JetStream or a table with a cursor, whose positions it stores with the totals",
+    },
+  };
+}
+
+/** Rows come from the store, so they have none of the source's properties, except that it can lose messages. */
+function inputCapabilities(source: InputCapabilities, { store }: WindowSettings): InputCapabilities {
+  const isTemporary = store == null || isTemporaryStore(store);
+  if (source.changes)
+    throw invalidConfig(
+      "it would count each change of a row as another row",
+      "mirror the table, and compute the totals with a query in the target",
+    );
+  if (!isTemporary && isReadAgain(source))
+    throw invalidConfig(
+      "the source stores no position, so each run would add its messages to the stored totals again",
+      'give the source a position, or set store: "memory:"',
+    );
+
+  const losesRows = isTemporary && source.advances && !source.isPipe;
+  return {
+    redelivery: source.redelivery === "durable" && !losesRows ? "durable" : "in-process",
+    orderedCommit: false,
+    order: "kept",
+    positions: "none",
+    stableIds: true,
+    metadataKeys: [],
+    replies: false,
+    listener: false,
+    changes: false,
+    bounded: source.bounded,
+    advances: source.advances,
+    finishesAtStop: isTemporary || source.finishesAtStop === true,
+    ...(source.isPipe && { isPipe: true }),
+  };
+}
+
+function isReadAgain({ advances, bounded, isPipe }: InputCapabilities): boolean {
+  return !advances && bounded && !isPipe;
+}
+
+function describeRows({ columns, untyped }: TableDescription, { keys, totals }: Plan): TableDescription {
+  const start: ColumnDescription = {
+    name: WINDOW_START,
+    type: { kind: "timestamp", precision: 3, utc: true },
+    nullable: false,
+  };
+  return {
+    columns: [
+      start,
+      ...keys.flatMap(({ name, path }) => (path.length === 1 ? columns.filter((column) => column.name === name) : [])),
+      ...totals.flatMap(({ name, type }) => (type ? { name, type, nullable: type.kind !== "integer" } : [])),
+    ],
+    fields: [start, ...keys, ...totals].map(({ name }) => name),
+    primaryKey: [],
+    untyped,
+    partial: true,
+    isComplete: true,
+  };
+}

@@ -1,0 +1,120 @@
+import { FieldReader } from "@mqb/reducers";
+import type { MessageBatch, MqbError } from "@mqb/sdk";
+import { errors } from "./errors.ts";
+import type { Plan } from "./plan.ts";
+import { formatTime, rowId } from "./rows.ts";
+
+/** The characters of a key's values, as JSON. */
+export const MAX_KEY_LENGTH = 4096;
+const KAFKA_TIMESTAMP = "mqb.kafka.timestamp";
+
+/** The messages of a batch that belong to one row. */
+export interface Group {
+  /** Its index in `Groups.list`. */
+  readonly index: number;
+  readonly id: string;
+  readonly start: number;
+  /** See `WindowRow.key_fields`. */
+  readonly keyFields: string;
+}
+
+export interface Groups {
+  readonly list: readonly Group[];
+  /** For each message: its group, or the reason why it has none. */
+  readonly ofMessage: readonly (Group | MqbError)[];
+  /** The time of each message, in Unix milliseconds. */
+  readonly times: Float64Array;
+}
+
+/** Finds the row of each message, without looking at the store. */
+export class Grouper {
+  readonly reader: FieldReader;
+  private readonly plan: Plan;
+  /** Other sources may pass on a header of the same name, which their senders chose. */
+  private readonly readsKafka: boolean;
+
+  constructor(plan: Plan, readsKafka: boolean) {
+    this.reader = new FieldReader(plan.paths);
+    this.plan = plan;
+    this.readsKafka = readsKafka;
+  }
+
+  /**
+   * @param now The time of a message that has none.
+   * @param latest A message with a later time is invalid.
+   */
+  group(batch: MessageBatch, now: number, latest: number): Groups {
+    const { reader, plan } = this;
+    const windows = new Map<number, Map<string, Group>>();
+    const list: Group[] = [];
+    const times = new Float64Array(batch.length);
+
+    const find = (index: number): Group | MqbError => {
+      reader.moveTo(index);
+      if (!reader.isObject) return this.invalid("the payload is not a JSON object");
+
+      const time = plan.timeSlot === undefined ? this.sourceTime(batch, index, now) : this.fieldTime(plan.timeSlot);
+      if (typeof time !== "number") return time;
+      times[index] = time;
+      const start = Math.floor(time / plan.everyMs) * plan.everyMs;
+      if (time > latest) return errors.FUTURE({ window: formatTime(start) });
+
+      const key = this.key();
+      if (typeof key !== "string") return key;
+      let groups = windows.get(start);
+      if (!groups) windows.set(start, (groups = new Map()));
+      let group = groups.get(key);
+      if (!group) {
+        group = { index: list.length, id: rowId(start, key), start, keyFields: this.keyFields() };
+        groups.set(key, group);
+        list.push(group);
+      }
+      return group;
+    };
+
+    reader.begin(batch);
+    const ofMessage = new Array<Group | MqbError>(batch.length);
+    for (let index = 0; index < batch.length; index++) ofMessage[index] = find(index);
+    return { list, ofMessage, times };
+  }
+
+  private fieldTime(slot: number): number | MqbError {
+    const { reader } = this;
+    const hint = "convert it in an earlier edit step, with epoch or parseDate";
+    return (
+      reader.dateTime(slot)?.epochMilliseconds ??
+      this.invalid(`the field ${reader.name(slot)} is missing or not a time`, hint)
+    );
+  }
+
+  private sourceTime(batch: MessageBatch, index: number, now: number): number {
+    let time = batch.positions?.(index)?.time;
+    if (time === undefined && this.readsKafka) time = Number(batch.metadata(index).get(KAFKA_TIMESTAMP));
+    return time !== undefined && time >= 0 ? time : now;
+  }
+
+  /** The values of the key as JSON, so that different keys have different texts. */
+  private key(): string | MqbError {
+    const { reader } = this;
+    let key = "";
+    for (const { slot } of this.plan.keys) {
+      const json = reader.keyJson(slot);
+      if (json === undefined) return this.invalid(`the key field ${reader.name(slot)} is missing`);
+      key = key === "" ? json : `${key},${json}`;
+      if (key.length > MAX_KEY_LENGTH) {
+        const reason = `the key is longer than ${MAX_KEY_LENGTH} characters at the field ${reader.name(slot)}`;
+        return this.invalid(reason, "shorten or hash that field in an earlier edit step");
+      }
+    }
+    return key;
+  }
+
+  private keyFields(): string {
+    const members = this.plan.keys.map(({ name, slot }) => `${JSON.stringify(name)}:${this.reader.keyJson(slot)}`);
+    return `{${members.join(",")}}`;
+  }
+
+  private invalid(reason: string, hint?: string): MqbError {
+    return errors.INVALID_MESSAGE({ reason: this.reader.exceededLimit() ?? reason }, hint ? { hint } : {});
+  }
+}
