@@ -159,6 +159,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
       signal: stopping.signal,
       isStopped: () => this.isStopped,
       outOfRange: (partition) => this.outOfRange(partition),
+      onSkip: (partition) => this.settler.store(partition),
       onStart(offsets) {
         if (!settings.startsAtGroupOffsets || offsets.length === 0) return;
         const resumes = offsets.every(({ isNew }) => isNew) ? undefined : "at the committed offsets";

@@ -64,6 +64,8 @@ export interface GenerationsHost {
   readonly onStart?: (offsets: readonly StartOffset[]) => void;
   /** Resets a partition whose offset does not exist. */
   readonly outOfRange: (partition: Partition) => Promise<void>;
+  /** See `Partition.onSkip`. */
+  readonly onSkip?: (partition: Partition) => void;
   /** Called when partitions are assigned. */
   readonly onAssigned: () => void;
   /** Called when a rebalance starts. Nothing is delivered until `onAssigned`. */
@@ -245,6 +247,7 @@ export class Generations {
     const pastEnd = await this.findPastEnd(startOffsets);
     for (const { topic, partition: number, position, end, isNew, incarnation } of startOffsets) {
       const partition = new Partition(topic, number, position, incarnation);
+      partition.onSkip = this.host.onSkip;
       if (pastEnd.has(partition.key)) await this.host.outOfRange(partition);
       if (this.host.isStopped()) return;
 

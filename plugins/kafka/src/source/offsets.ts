@@ -1,7 +1,7 @@
 import { sleep } from "@mqb/sdk";
 import { authorizationError, CODE, errorName, isLeaderChange, readError } from "../classify.ts";
 import type { BrokerConnection } from "../client/broker.ts";
-import type { KafkaClient } from "../client/client.ts";
+import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { groupFailed, kafkaErrors } from "../errors.ts";
 import { CompactReader, compactString, NO_TAGS, uvarint } from "../wire/compact.ts";
 import { partitionKey } from "../wire/produce.ts";
@@ -23,6 +23,7 @@ const STABLE_OFFSETS = 7;
 /**
  * The offset of each partition, by key. `timestamp` is `EARLIEST`, `LATEST`, or a time in milliseconds since the epoch, which
  * yields -1 if no record is that recent. With `readsCommitted`, `LATEST` is the last stable offset.
+ * @param recent Metadata for the first attempt. A retry looks up the leaders again.
  */
 export function listOffsets(
   client: KafkaClient,
@@ -30,13 +31,20 @@ export function listOffsets(
   timestamp: number,
   readsCommitted: boolean,
   signal: AbortSignal,
+  recent?: ReadonlyMap<string, TopicInfo>,
 ): Promise<Map<string, number>> {
   if (locations.length === 0) return Promise.resolve(new Map());
-  return client.withFailover(() => requestOffsets(client, locations, timestamp, readsCommitted, signal), signal);
+  let attempts = 0;
+  const lookUp = async (names: readonly string[]) => (recent && attempts++ === 0 ? recent : client.topics(names));
+  return client.withFailover(
+    () => requestOffsets(client, lookUp, locations, timestamp, readsCommitted, signal),
+    signal,
+  );
 }
 
 async function requestOffsets(
   client: KafkaClient,
+  lookUp: KafkaClient["topics"],
   locations: readonly TopicPartition[],
   timestamp: number,
   readsCommitted: boolean,
@@ -45,7 +53,7 @@ async function requestOffsets(
   const found = new Map<string, number>();
   let remaining = locations;
   for (let attempt = 0; remaining.length > 0; attempt++) {
-    const topics = await client.topics([...new Set(remaining.map(({ topic }) => topic))]);
+    const topics = await lookUp([...new Set(remaining.map(({ topic }) => topic))]);
     const byLeader = Map.groupBy(remaining, ({ topic, partition }) => topics.get(topic)?.leaders[partition] ?? -1);
     const retries: TopicPartition[] = byLeader.get(-1) ?? [];
     let reason = "it has no leader";

@@ -66,6 +66,8 @@ export class Partition {
   private current: RecordChunk | undefined;
   private consumed = 0;
   queuedBytes = 0;
+  /** Called when `settled` has passed offsets without messages. No ack follows that would store the new offset. */
+  onSkip: ((partition: Partition) => void) | undefined;
 
   constructor(topic: string, number: number, position: number, incarnation?: Incarnation) {
     this.topic = topic;
@@ -116,7 +118,14 @@ export class Partition {
     if (!fetched.isEmpty) {
       this.queue.push(fetched);
       this.queuedBytes += fetched.size + RESPONSE_OVERHEAD;
-    } else if (!this.hasRecords && this.inFlightCount === 0) this.settled = fetched.next;
+    } else if (!this.hasRecords) this.skipTo(fetched.next);
+  }
+
+  /** Settles offsets without messages. If a delivery is in flight, `settle` passes them later. */
+  private skipTo(offset: number): void {
+    if (this.inFlightCount > 0) return;
+    this.settled = offset;
+    this.onSkip?.(this);
   }
 
   /**
@@ -131,7 +140,9 @@ export class Partition {
     if (this.omitsNewer && this.end !== undefined && from < to && chunk.offsets[to - 1]! >= this.end) {
       const before = chunk.offsets.findIndex((offset) => offset >= this.end!);
       this.discardPrefetched(this.end);
-      return from < before ? { chunk, from, to: before, next: this.end } : undefined;
+      if (from < before) return { chunk, from, to: before, next: this.end };
+      if (!followsRun) this.skipTo(this.end);
+      return undefined;
     }
     if (to < chunk.count) {
       this.consumed = to;
@@ -140,8 +151,8 @@ export class Partition {
     this.current = undefined;
     this.consumed = 0;
     if (from < to) return { chunk, from, to, next: chunk.next };
-    // Compaction removed the rest of the batch. A delivery in flight advances past the gap when it is settled.
-    if (!followsRun && this.inFlightCount === 0) this.settled = chunk.next;
+    // Compaction removed the rest of the batch.
+    if (!followsRun) this.skipTo(this.hasRecords ? chunk.next : this.position);
     return undefined;
   }
 

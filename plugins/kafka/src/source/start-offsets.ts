@@ -1,6 +1,6 @@
 import type { ConsumerOptions } from "../options/consumer.ts";
 import { type KafkaConfig, newestCount } from "../config.ts";
-import type { KafkaClient } from "../client/client.ts";
+import type { KafkaClient, TopicInfo } from "../client/client.ts";
 import { kafkaErrors } from "../errors.ts";
 import { partitionKey } from "../wire/produce.ts";
 import { type Incarnation, isStaleTag } from "./incarnation.ts";
@@ -17,9 +17,12 @@ export function startOf(config: KafkaConfig, options: ConsumerOptions, draining:
   return configured ?? options.reset ?? (config.group_id == null && !draining ? "latest" : "earliest");
 }
 
-/** Whether a later run could start at a later offset. A time can come from an age such as `1h`, which each run resolves anew. */
+/**
+ * Whether a later run could start at a later offset. A time can come from an age such as `1h`, which each run resolves anew,
+ * and an offset is limited to the current end of the log.
+ */
 export function isMovingStart(start: Start): boolean {
-  return start === "latest" || typeof start === "number";
+  return start !== "earliest" && start !== "error";
 }
 
 export interface StartOffset extends TopicPartition {
@@ -50,6 +53,8 @@ export interface StartOffsetSettings {
   readonly withEndOffsets: boolean;
   /** Limits the end offsets to the first record at or after this time. */
   readonly until: number | undefined;
+  /** Metadata that was just fetched. It saves one request for each list of offsets. */
+  readonly topics?: ReadonlyMap<string, TopicInfo>;
   readonly signal: AbortSignal;
 }
 
@@ -69,7 +74,7 @@ export async function findStartOffsets(
   if (first && start === "error")
     throw kafkaErrors.NO_OFFSET({ topic: first.topic, partition: first.partition, group: groupId });
   const list = (partitions: readonly TopicPartition[], timestamp: number) =>
-    listOffsets(client, partitions, timestamp, readsCommitted, signal);
+    listOffsets(client, partitions, timestamp, readsCommitted, signal, settings.topics);
   const defaults = await list(unknown, start === "earliest" ? EARLIEST : LATEST);
   if (typeof start === "number") {
     // The ends were listed first, so a record that arrives between the two requests is not skipped.
@@ -83,9 +88,7 @@ export async function findStartOffsets(
   // The configured start was meant for the deleted topic. All records of its successor are new.
   for (const [key, offset] of await list(recreated, EARLIEST)) defaults.set(key, offset);
 
-  const ends = settings.withEndOffsets
-    ? await listOffsets(client, locations, LATEST, readsCommitted, signal)
-    : undefined;
+  const ends = settings.withEndOffsets ? await list(locations, LATEST) : undefined;
   if (ends && settings.until !== undefined)
     for (const [key, offset] of await list(locations, settings.until))
       if (offset >= 0) ends.set(key, Math.min(offset, ends.get(key)!));

@@ -62,10 +62,10 @@ export class Subscription {
   }
 
   /** Looks up the topics, and changes no state. */
-  async partitionCounts(): Promise<Map<string, number>> {
+  async describe(): Promise<ReadonlyMap<string, TopicInfo>> {
     const { infos, missing } = await this.lookUp();
     if (missing) throw missing;
-    return countsOf(infos);
+    return infos;
   }
 
   /**
