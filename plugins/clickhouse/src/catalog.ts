@@ -4,7 +4,13 @@ import { type Client, type QueryOptions, quoteString, quoteTable } from "./clien
 import type { DescribedColumn } from "./column-types.ts";
 import { parseType } from "./types.ts";
 
+/** Captures the version column and the deletion flag, which follow the path and the name of a replica. */
+const REPLACING_COLUMNS =
+  /^\w*ReplacingMergeTree\((?:'[^']*', )*(\w+|`(?:[^`\\]|\\.)*`)(?:, (\w+|`(?:[^`\\]|\\.)*`))?\)/;
+
 export interface TableEngine {
+  /** Its name, such as `MergeTree`. */
+  readonly engine: string;
   /** A ReplacingMergeTree, also a replicated or shared one. With FINAL, its sorting key is unique. */
   readonly isReplacing: boolean;
   readonly isMergeTree: boolean;
@@ -12,9 +18,16 @@ export interface TableEngine {
   readonly isReplicated: boolean;
   /** The columns of ORDER BY. An expression is returned as its text. */
   readonly sortingKey: readonly string[];
+  /** The column whose greatest value wins in a ReplacingMergeTree, if it has one. */
+  readonly version: string | undefined;
   /** The version column and the deletion flag, if the table can take change events. */
   readonly versioning: { readonly version: string; readonly deleted: string } | undefined;
   readonly comment: string;
+}
+
+export async function tableExists(client: Client, table: string, signal: AbortSignal): Promise<boolean> {
+  const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(table)}`, { signal });
+  return Boolean(found?.result);
 }
 
 export function describeTable(client: Client, table: string, signal: AbortSignal): Promise<DescribedColumn[]> {
@@ -47,23 +60,27 @@ export async function loadEngine(
   columns: readonly Pick<DescribedColumn, "name" | "type">[],
   signal: AbortSignal,
 ): Promise<TableEngine> {
-  const [info] = await client.objects<{ engine_full: string; sorting_key: string; comment: string }>(
-    `SELECT engine_full, sorting_key, comment FROM system.tables WHERE ${isTable(table, "name")}`,
+  const [info] = await client.objects<Record<"engine" | "engine_full" | "sorting_key" | "comment", string>>(
+    `SELECT engine, engine_full, sorting_key, comment FROM system.tables WHERE ${isTable(table, "name")}`,
     { signal },
   );
   const { engine_full: engine = "", sorting_key: key = "", comment = "" } = info ?? {};
-  const [, version, deleted] = /^\w*ReplacingMergeTree\((?:'[^']*', )*`?(\w+)`?, `?(\w+)`?\)/.exec(engine) ?? [];
-  const isVersioned = parseType(columns.find((column) => column.name === version)?.type ?? "").name === "UInt128";
+  const [, version, deleted] = REPLACING_COLUMNS.exec(engine)?.map((name) => name && unquote(name)) ?? [];
+  const isWide = parseType(columns.find((column) => column.name === version)?.type ?? "").name === "UInt128";
   return {
+    engine: info?.engine ?? "",
     isReplacing: /^\w*ReplacingMergeTree\b/.test(engine),
     isMergeTree: /^\w*MergeTree\b/.test(engine),
     isReplicated: engine.startsWith("Replicated"),
-    sortingKey: parseType(`Key(${key})`).args.map((part) =>
-      /^`(?:[^`\\]|\\.)*`$/s.test(part) ? part.slice(1, -1).replace(/\\(.)/gs, "$1") : part,
-    ),
-    versioning: isVersioned ? { version: version!, deleted: deleted! } : undefined,
+    sortingKey: parseType(`Key(${key})`).args.map(unquote),
+    version,
+    versioning: version && deleted && isWide ? { version, deleted } : undefined,
     comment,
   };
+}
+
+function unquote(name: string): string {
+  return /^`(?:[^`\\]|\\.)*`$/s.test(name) ? name.slice(1, -1).replace(/\\(.)/gs, "$1") : name;
 }
 
 /** Returns the partition, primary and sorting keys of a MergeTree table, if it has any. */

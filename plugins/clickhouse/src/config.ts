@@ -49,6 +49,17 @@ const options = z.strictObject({
       description:
         "The value of each column: one token, such as `${payload:id}`, or a literal. Default: the payload is the row.",
     }),
+  key: z
+    .string()
+    .min(1)
+    .nullish()
+    .meta({
+      ...OUTPUT,
+      "x-mqb-type-hint": 'write the names in one string, as in "a,b"',
+      description:
+        "The columns that identify a row, separated by commas. A message replaces the whole row with its key. The table must be a `ReplacingMergeTree` that is ordered by these columns, and is created as one. Read it with `FINAL`.",
+      examples: ["id"],
+    }),
   auto_create_table: field(z.boolean(), false, {
     ...OUTPUT,
     description:
@@ -166,13 +177,14 @@ export const schema = options.meta({
   "x-mqb-option-hints": {
     columns: "a source selects columns with select_columns=A,B",
     query: "a lookup takes its query as lookup_query",
-    "key primary_key order_by engine upsert":
-      "a created table gets the source's primary key; for another key or engine, such as ReplacingMergeTree for upserts, create the table first",
+    "primary_key upsert": "key=A,B replaces rows by these columns",
+    "order_by engine":
+      "a created table is ordered by key, or by the source's primary key; for another order or engine, create the table first",
   },
   "x-mqb-examples": [{ url: "http://localhost:8123", table: "events" }],
   "x-mqb-plaintext": { schemes: { http: "https://" } },
   "x-mqb-groups": {
-    common: "url database table query where select_columns cursor_column columns auto_create_table load_mode",
+    common: "url database table query where select_columns cursor_column key columns auto_create_table load_mode",
     connection: "request_timeout_ms response_timeout_ms compression",
     "source with a cursor":
       "cursor_nulls cursor_id checkpoint_store restart_if_empty polling_interval_ms max_polling_interval_ms",
@@ -200,9 +212,14 @@ export function validateTableName(name: string): string | undefined {
     : "expected table or database.table, in letters, digits and underscores";
 }
 
-/** A sink with `columns` only appends. */
+export function keyNames(key: Config["key"]): string[] {
+  const names = (key ?? "").split(",").map((name) => name.trim());
+  return [...new Set(names)].filter((name) => name !== "");
+}
+
+/** A sink with `columns` never applies change events. */
 export function changeModeOf(config: Config, context: Parameters<typeof changeMode>[1]): ChangeMode {
-  const onlyInserts = true;
+  const onlyInserts = config.key == null;
   return config.columns ? "append" : changeMode(config.apply_changes, context, onlyInserts);
 }
 
@@ -259,7 +276,7 @@ function checkInput(config: Config, report: Diagnostics): void {
 
 function checkLookup(config: Config, query: string, report: Diagnostics): void {
   parseLookup(query);
-  for (const option of ["columns", "apply_changes", "async_insert", "auto_create_table", "load_mode"] as const) {
+  for (const option of ["key", "columns", "apply_changes", "async_insert", "auto_create_table", "load_mode"] as const) {
     if (config[option]) report.error(option, `${option} cannot be combined with lookup_query`, "remove one of them");
   }
 }
@@ -288,4 +305,16 @@ function checkInsert(config: Config, report: Diagnostics): void {
     const message = "messages are acknowledged before ClickHouse has stored them, and can be lost";
     report.warning("wait_for_async_insert", message, "set it to true");
   }
+  if (config.key != null) checkKey(config, report);
+}
+
+function checkKey(config: Config, report: Diagnostics): void {
+  const { columns } = config;
+  const names = keyNames(config.key);
+  if (names.length === 0) report.error("key", "key names no column", "write the names, as in key=id");
+
+  const unmapped = columns ? names.find((name) => !Object.hasOwn(columns, name)) : undefined;
+  if (unmapped !== undefined) report.error("key", `columns omits the key column "${unmapped}"`, "add it");
+  if (config.async_insert && !config.wait_for_async_insert)
+    report.error("key", "inserts that are not awaited can be stored out of order", "set wait_for_async_insert to true");
 }

@@ -1,6 +1,7 @@
 import { API_VERSION, defineConnector, definePlugin, errors, findMqbError, hasTokens, type Plugin } from "@mqb/sdk";
 import { type RetainedLog, withOverwrite } from "@mqb/sdk/commands";
 import { CHANGE_CONTROL_KEYS, JSON_NULLS_CONTROL_KEY } from "@mqb/sdk/tables";
+import { tableExists } from "./catalog.ts";
 import { Client } from "./client.ts";
 import { type ClickHouseConfig, type Config, check, schema, targetOf } from "./config.ts";
 import { copy, traits } from "./copy.ts";
@@ -13,6 +14,7 @@ import { loadSelection } from "./selection.ts";
 import { sink } from "./sink.ts";
 import { loadTable } from "./table.ts";
 import { openTables } from "./table-reader.ts";
+import { checkKeyedTable } from "./upsert-key.ts";
 import { uri } from "./uri.ts";
 
 export type { ClickHouseConfig };
@@ -92,6 +94,11 @@ const plugin: Plugin = definePlugin({
       deadLetterStore,
       replayEffect: (config) => (config.lookup_query == null ? "inserts" : undefined),
       async probe({ client, config, side, signal, target }) {
+        const isKeyed = side === "output" && config.key != null && !hasTokens(config.table!);
+        // Whether the route applies change events is not known here.
+        if (isKeyed && (await tableExists(client, config.table!, signal)))
+          await checkKeyedTable({ client, config, target }, config.table!, true, signal);
+
         if (side === "input")
           await (config.cursor_column == null ? loadSelection : describeCursor)(client, config, signal);
         else if (config.lookup_query != null || hasTokens(config.table!) || config.auto_create_table) return [];

@@ -34,7 +34,7 @@ import {
   type TableDescription,
 } from "@mqb/sdk/tables";
 import { changeErrors, declareTypedCells, logNoTable, logsChangesByDefault, type Token } from "@mqb/sdk/unstable";
-import { loadEngine } from "./catalog.ts";
+import { loadEngine, tableExists } from "./catalog.ts";
 import { type Change, ChangeWriter, changeVersion } from "./changes.ts";
 import { type Client, quoteTable, type Settings } from "./client.ts";
 import { withColumnNames } from "./column-names.ts";
@@ -47,6 +47,7 @@ import { storedKinds } from "./stored-kinds.ts";
 import { type Column, loadTable, type Table, validateRow } from "./table.ts";
 import { layoutOf, type Sample, TableSchema } from "./table-schema.ts";
 import { parseColumn, tokenReader } from "./tokens.ts";
+import { checkKeyedTable, idempotenceOf, UpsertKey } from "./upsert-key.ts";
 import { rowConverter } from "./write-values.ts";
 
 /** Some migrations cause no error, such as a narrowed type, so a cached schema also expires. */
@@ -79,6 +80,7 @@ export const sink: Sink<Config, Client> = batchSink<Config, Client, Row>({
     emptiesOnRecopy: changeModeOf(config, context) === "apply",
     completesUpdates: changeModeOf(config, context) === "apply",
     confirms: !config.async_insert || config.wait_for_async_insert,
+    idempotent: idempotenceOf(config),
     payloadOnly: true,
     load: config.load_mode ? { setting: "load_mode: replace", replaces: true } : undefined,
   }),
@@ -93,20 +95,26 @@ async function openWriter(context: ConnectorContext<Config, Client>, exists = fa
   const { constant } = writer.destination;
   if (constant !== undefined && exists) await writer.schema?.readOwnership(constant, context.signal);
   if (constant !== undefined && !context.config.auto_create_table) await writer.reload(constant, context.signal);
+  if (
+    constant !== undefined &&
+    context.config.key != null &&
+    (await tableExists(context.client, constant, context.signal))
+  )
+    await checkKeyedTable(context, constant, changeModeOf(context.config, context) === "apply", context.signal);
   if (!context.config.columns)
     declareTypedCells(context, async () => (constant === undefined ? undefined : await storedKinds(context, constant)));
   if (constant !== undefined && !context.config.load_mode) {
     declareEmptiness(context, context.target, () => lacksRows(context, constant));
     declareUpserts(context, () => replacesRows(context, constant));
   }
+  if (context.config.key != null) declareUpserts(context, async () => true);
   return writer;
 }
 
 /** Whether the table is a ReplacingMergeTree, or will be created as one. */
 async function replacesRows(context: ConnectorContext<Config, Client>, name: string): Promise<boolean> {
   const { client, config, routeInput, signal } = context;
-  const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
-  if (found?.result) return (await loadEngine(client, name, [], signal)).isReplacing;
+  if (await tableExists(client, name, signal)) return (await loadEngine(client, name, [], signal)).isReplacing;
 
   const hasKey = Boolean((await context.tables.describeInput())[0]?.primaryKey?.length);
   return config.auto_create_table === true && routeInput?.rereadsRows === true && hasKey;
@@ -116,8 +124,7 @@ async function replacesRows(context: ConnectorContext<Config, Client>, name: str
 async function lacksRows({ client, signal, target }: ConnectorContext<Config, Client>, name: string): Promise<boolean> {
   const table = quoteTable(name);
   try {
-    const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${table}`, { signal });
-    if (!found?.result) return true;
+    if (!(await tableExists(client, name, signal))) return true;
     if (!(await loadEngine(client, name, [], signal)).isMergeTree) return false;
     return (await client.rows(`SELECT 1 FROM ${table} LIMIT 1`, { signal })).length === 0;
   } catch (cause) {
@@ -136,6 +143,7 @@ class RowWriter implements Writer<Row> {
   private readonly settings: Settings;
   private readonly mode: ChangeMode;
   private readonly changes: ChangeWriter;
+  private readonly key: UpsertKey | undefined;
   private readonly tables = new Map<string, { readonly table: Table; readonly loadedAt: number }>();
   private readonly inputs: InputTables;
   /** Set with `auto_create_table`. */
@@ -159,6 +167,7 @@ class RowWriter implements Writer<Row> {
     this.mapping = columns ? Object.entries(columns).map(([name, value]) => [name, parseColumn(value)]) : undefined;
     this.settings = { async_insert: isAsync ? "1" : "0", wait_for_async_insert: waits ? "1" : "0" };
     this.changes = new ChangeWriter(context.client, context.clock, context.stopsAtFailure === true);
+    this.key = context.config.key == null ? undefined : new UpsertKey(context, this.mode === "apply");
     this.inputs = new InputTables(context);
     this.schema = context.config.auto_create_table ? new TableSchema(context, this.mode === "apply") : undefined;
   }
@@ -184,6 +193,7 @@ class RowWriter implements Writer<Row> {
       const event = withoutRowKey(changeToApply(metadata, this.mode), source);
       const change = event && { event, version: changeVersion(event, metadata) };
       const { fields, bytes } = readPayload(batch.payload(index), event, target);
+      if (!change) this.key?.requireKey(fields);
       return { table, change, metadata, source, fields, bytes };
     }
     const read = tokenReader(batch, index, target);
@@ -207,13 +217,14 @@ class RowWriter implements Writer<Row> {
     const { client, target } = this.context;
     const { table: name, source } = records.at(-1)!;
     const hasRows = async () => !(await lacksRows(this.context, name));
-    if (this.destination.constant === undefined && (await findsEarlierRows(this.context, name, hasRows)))
+    if (this.destination.constant === undefined && !this.key && (await findsEarlierRows(this.context, name, hasRows)))
       this.context.log.warn(earlierRowsWarning(`the table ${name}`));
 
     if (this.schema && !(await this.schema.ensure(name, source, records.map(toSample), signal))) {
       const error = errors.REJECTED({ target, reason: "the payload has no fields that a table can be created from" });
       return records.map(({ change }) => (change?.event.operation === "truncate" ? ACCEPTED : failed(error)));
     }
+    await this.key?.checkTable(name, source, records, signal);
     const prepared = await this.prepare(records, signal);
     const { table, rows } = prepared;
     if (table.isLenient && table.skipsUnknownFields) this.warnOfSkippedField(table, rows);
@@ -278,10 +289,6 @@ class RowWriter implements Writer<Row> {
   /** Before it rejects a row, reloads the schema, and then alters the table as far as the route may. */
   private async prepare(records: readonly Row[], signal: AbortSignal): Promise<Prepared> {
     const { table: name, source } = records.at(-1)!;
-    const hasRows = async () => !(await lacksRows(this.context, name));
-    if (this.destination.constant === undefined && (await findsEarlierRows(this.context, name, hasRows)))
-      this.context.log.warn(earlierRowsWarning(`the table ${name}`));
-
     const cached = this.tables.get(name);
     if (cached && this.context.clock.monotonic() - cached.loadedAt < SCHEMA_MAX_AGE_MS) {
       const prepared = this.convert(records, cached.table);
@@ -311,7 +318,8 @@ class RowWriter implements Writer<Row> {
         if (isMqbError(error)) return error;
         throw error;
       }
-      return validateRow(table, rows[i]!.fields, target);
+      const { fields, change } = rows[i]!;
+      return (change ? undefined : this.key?.validate(table, fields)) ?? validateRow(table, fields, target);
     });
     return { table, rows, problems };
   }

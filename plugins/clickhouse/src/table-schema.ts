@@ -11,11 +11,11 @@ import {
   type TableDescription,
 } from "@mqb/sdk/tables";
 import { creationLog, isOpenEnded } from "@mqb/sdk/unstable";
-import { loadEngine } from "./catalog.ts";
+import { loadEngine, tableExists } from "./catalog.ts";
 import { type Client, quoteName, quoteString, quoteTable } from "./client.ts";
 import { columnName, MAX_NAME_BYTES, withColumnNames } from "./column-names.ts";
 import { columnDefinition, digitsOf, leafType, neutralType } from "./column-types.ts";
-import type { Config } from "./config.ts";
+import { type Config, keyNames } from "./config.ts";
 import { isAlterForbidden } from "./errors.ts";
 import { safeKey } from "./foreign-sql.ts";
 import { type Inference, inferenceOf, inferStorable, isMisfit, respellStored } from "./inferred-columns.ts";
@@ -91,9 +91,11 @@ export class TableSchema {
   async readPrefix(name: string, batch: MessageBatch): Promise<void> {
     if (this.owned.has(name) || this.appliesChanges) return;
     const payloads = await readPrefix(this.context, batch);
+    const key = keyNames(this.context.config.key);
     this.prefix = payloads.flatMap((payload) => {
       const fields = peekObject(payload);
-      return fields?.size ? { fields } : [];
+      // A row without its key is rejected.
+      return fields?.size && key.every((field) => fields.get(field) != null) ? { fields } : [];
     });
   }
 
@@ -101,8 +103,7 @@ export class TableSchema {
   async ensure(name: string, source: TableDescription | undefined, rows: readonly Sample[], signal: AbortSignal) {
     const { client, log } = this.context;
     if (this.owned.has(name)) return true;
-    const [found] = await client.objects<{ result: number }>(`EXISTS TABLE ${quoteTable(name)}`, { signal });
-    if (!found?.result) {
+    if (!(await tableExists(client, name, signal))) {
       const samples = this.prefix.length > 0 ? this.prefix : rows;
       const definition = this.definition(source, samples.map(named));
       if (definition === undefined) return false;
@@ -193,7 +194,7 @@ export class TableSchema {
   }
 
   private definition(source: TableDescription | undefined, rows: readonly Sample[]): string | undefined {
-    const { routeInput, target } = this.context;
+    const { config, routeInput, target } = this.context;
     const unusable = describedFields(source).find((name) => !isUsable(name));
     if (unusable !== undefined)
       throw errors.INVALID_CONFIG(
@@ -204,7 +205,8 @@ export class TableSchema {
     const isVersioned = hasEvents && this.appliesChanges;
     // A log of changes has many rows per key.
     const plainKey = hasEvents ? [] : (source?.primaryKey ?? []).map(columnName);
-    const key = isVersioned ? this.changeKey(source, rows) : plainKey;
+    const defaultKey = isVersioned ? this.changeKey(source, rows) : plainKey;
+    const key = config.key == null ? defaultKey : this.configuredKey(isVersioned ? defaultKey : undefined);
     const names = this.newColumns(source, rows, []);
     // Without rows, the fields that a partial description lacks would never get their columns, and those of CSV would be text.
     const needsRows = source?.partial || (source?.untyped && names.some((name) => !describedColumn(source, name)));
@@ -225,13 +227,29 @@ export class TableSchema {
         hasEvents && describedColumn(source, name)?.type.kind !== "array" ? true : undefined,
       );
     });
-    const order = `ORDER BY tuple(${key.map(quoteName).join(", ")})`;
+    // A column of a ClickHouse source keeps its type, and the elements of an array are nullable.
+    const hasNullableKey = names.some((name, i) => key.includes(name) && columns[i]!.includes("Nullable("));
+    const settings = hasNullableKey ? " SETTINGS allow_nullable_key = 1" : "";
+    const order = `ORDER BY tuple(${key.map(quoteName).join(", ")})${settings}`;
+    if (config.key != null && !isVersioned) return `(${columns.join(", ")}) ENGINE = ReplacingMergeTree ${order}`;
     // A cursor reads an updated row again. Without a version, the row that was inserted last wins.
     const plainEngine = routeInput?.rereadsRows && key.length > 0 ? "ReplacingMergeTree" : "MergeTree";
     if (!isVersioned) return `(${columns.join(", ")}) ENGINE = ${plainEngine} ${this.sourceKeys(source) ?? order}`;
     const [version, deleted] = ["_version", "_deleted"].map((name) => (names.includes(name) ? `_mqb${name}` : name));
     const engine = `ReplacingMergeTree(${version}, ${deleted}) ${order}`;
     return `(${columns.join(", ")}, ${version} UInt128, ${deleted} UInt8) ENGINE = ${engine}`;
+  }
+
+  /** @param eventKey The key of the change events to apply. A delete has no other fields by which to find its row. */
+  private configuredKey(eventKey: readonly string[] | undefined): readonly string[] {
+    const { config, target } = this.context;
+    const key = keyNames(config.key).map(columnName);
+    if (eventKey && new Set(eventKey).symmetricDifference(new Set(key)).size > 0)
+      throw errors.INVALID_CONFIG(
+        { target, reason: `key differs from the key (${eventKey.join(", ")}) of the change events` },
+        { hint: "remove key" },
+      );
+    return key;
   }
 
   /** Returns the clauses for the keys of a ClickHouse source, if they are known to be harmless. */
