@@ -3378,6 +3378,27 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
+  tests/totals:
+    dependencies:
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
   tests/types:
     dependencies:
       '@mqb/aggregate':
