@@ -37,6 +37,22 @@ it("loads a file, and replaces the rows only if all are valid", async () => {
   expect(await ch.run("SHOW TABLES LIKE 'mqb%'")).toEqual([]);
 });
 
+it("replaces rows by key, and rejects a table that would keep both", async () => {
+  const { dir, succeed, run } = await setUp();
+  const row = (country: string, n: number) =>
+    `{"window_start":"2027-01-09T00:01:00Z","country":"${country}","n":${n}}\n`;
+  writeFileSync(dir.file("totals.jsonl"), row("DE", 3) + row("FR", 1));
+  await succeed(command("totals.jsonl"));
+  writeFileSync(dir.file("totals.jsonl"), row("DE", 5) + row("DE", 4));
+  await succeed(command("totals.jsonl"));
+  expect(await ch.run("SELECT n FROM totals FINAL ORDER BY country")).toEqual(["4", "1"]);
+
+  const { code, stderr } = await run('mqb copy totals.jsonl "$CH?table=totals&key=country"');
+  expect(code).not.toBe(0);
+  expect(stderr).toContain("because it is ordered by (window_start, country)");
+  await ch.run("DROP TABLE totals");
+});
+
 it("loads new and updated rows", async () => {
   const { succeed } = await setUp();
   await pg.run(`CREATE TABLE orders (id int PRIMARY KEY, total int, updated_at timestamptz NOT NULL DEFAULT now());
