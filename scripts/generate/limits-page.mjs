@@ -47,6 +47,11 @@ export function limitsPage() {
           "a key with its parents, in a CSV target",
         ],
         [
+          "Key of a window",
+          count(constant("plugins/window/src/groups.ts", "MAX_KEY_LENGTH")),
+          "the characters of its values as JSON",
+        ],
+        [
           "Parts of a message",
           count(constant("plugins/transform/src/split.ts", "DEFAULT_MAX_PARTS")),
           "`split`",

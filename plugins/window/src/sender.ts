@@ -57,10 +57,13 @@ export class Sender {
   }
 
   /** Makes the rows of the windows that have ended due, however recently they have changed. */
-  ignoreLastChange(transaction: WindowTransaction, readUntil: number): Promise<void> {
+  async ignoreLastChange(transaction: WindowTransaction, readUntil: number): Promise<void> {
     const { everyMs, graceMs } = this.store.plan;
     const dueAt = `window_start + ${everyMs + graceMs}`;
-    return transaction.update(`due_at = ${dueAt}`, `version > sent_version AND ${dueAt} <= ${Math.floor(readUntil)}`);
+    const hasEnded = `version > sent_version AND ${dueAt} <= ${Math.floor(readUntil)}`;
+    // These are two ranges of the index, which omit most of the sent rows.
+    for (const range of [`claimed_until = 0 AND due_at <= ${transaction.now + graceMs}`, "claimed_until > 0"])
+      await transaction.update(`due_at = ${dueAt}`, `${range} AND ${hasEnded}`);
   }
 
   private async settle(

@@ -49,7 +49,11 @@ it("computes each aggregate in the written order, under the last part of each ke
     { at: "2026-03-01T10:01:00Z", user: { country: "DE" }, site: null, v: "1" },
   ];
 
-  const { stdout } = await copy("in.jsonl", jsonLines(messages), `window?every=1h&time=at&key=["user.country","site"]${fields}`);
+  const { stdout } = await copy(
+    "in.jsonl",
+    jsonLines(messages),
+    `window?every=1h&time=at&key=["user.country","site"]${fields}`,
+  );
 
   expect(stdout).toBe(
     '{"window_start":"2026-03-01T10:00:00Z","country":"DE","site":null,"sum":4.0,"min":1.0,"max":3.0,"last":3.0,"mean":2.0,"variance":2.0}\n',

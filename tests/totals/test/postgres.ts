@@ -21,14 +21,17 @@ export async function createDatabase(name = "POSTGRES") {
   const url = new URL(`/${database}`, server(name)).href;
   const query = <T>(sql: string) => queryAt<T>(url, sql);
   /** Returns no rows while the table is missing. */
-  const select = <T>(sql: string) => query<T>(sql).catch((error) => (error.code === "42P01" ? [] : Promise.reject(error)));
+  const select = <T>(sql: string) =>
+    query<T>(sql).catch((error) => (error.code === "42P01" ? [] : Promise.reject(error)));
   return {
     url,
     query,
     select,
     /** The messages in the stored rows of a route whose first total is a count. */
     async countedBy(route: string) {
-      const [row] = await select<{ n: string }>(`SELECT sum((totals::json ->> 0)::numeric) AS n FROM mqb_window_${route}`);
+      const [row] = await select<{ n: string }>(
+        `SELECT sum((totals::json ->> 0)::numeric) AS n FROM mqb_window_${route}`,
+      );
       return Number(row?.n ?? 0);
     },
   };

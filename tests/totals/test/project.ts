@@ -46,7 +46,10 @@ export function readings(count: number, minutes: number, sensors = 7): Reading[]
 /** What `GROUP BY minute, sensor` gives, in the form of `linesOf`. The values are quarters, so doubles add them exactly. */
 export function groupBy(all: readonly Reading[]): string[] {
   const groups = Map.groupBy(all, ({ at, sensor }) => `${at.slice(0, 16)} ${sensor}`);
-  return Array.from(groups, ([key, some]) => `${key} ${some.length} ${some.reduce((sum, { value }) => sum + value, 0)}`).sort();
+  return Array.from(
+    groups,
+    ([key, some]) => `${key} ${some.length} ${some.reduce((sum, { value }) => sum + value, 0)}`,
+  ).sort();
 }
 
 export function linesOf(rows: readonly Row[]): string[] {
@@ -88,7 +91,10 @@ export async function createProject() {
     /** The complete lines of a JSON Lines file, which may not exist yet. */
     read<T = Row>(file: string): T[] {
       const text = existsSync(folder.file(file)) ? readFileSync(folder.file(file), "utf8") : "";
-      return text.split("\n").slice(0, -1).map((line) => JSON.parse(line));
+      return text
+        .split("\n")
+        .slice(0, -1)
+        .map((line) => JSON.parse(line));
     },
     async send(target: string, messages: readonly object[]) {
       await folder.write("send.jsonl", jsonLines(messages));

@@ -3,7 +3,17 @@ import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
 import { lockServer } from "../../../scripts/testing/server-control.ts";
 import { createDatabase } from "./postgres.ts";
-import { createProject, groupBy, linesOf, type Reading, type Row, readings, server, uniqueName, WINDOW } from "./project.ts";
+import {
+  createProject,
+  groupBy,
+  linesOf,
+  type Reading,
+  type Row,
+  readings,
+  server,
+  uniqueName,
+  WINDOW,
+} from "./project.ts";
 
 const PATIENT = { timeout: 180_000, interval: 250 };
 const spare = lockServer("postgres-spare");
@@ -49,7 +59,11 @@ async function clickhouse(sql: string): Promise<Row[]> {
 }
 
 it("ends equal to a GROUP BY with uneven partitions, two replicas, kill -9 and a database restart", async () => {
-  const [project, database, topic] = [await createProject(), await createDatabase("POSTGRES_SPARE"), await createTopic(4)];
+  const [project, database, topic] = [
+    await createProject(),
+    await createDatabase("POSTGRES_SPARE"),
+    await createTopic(4),
+  ];
   const table = uniqueName();
   onTestFinished(async () => void (await clickhouse(`DROP TABLE IF EXISTS ${table}`)));
   // Every partition covers the same minutes, so the small ones reach the last minute long before the large one.
@@ -64,13 +78,16 @@ it("ends equal to a GROUP BY with uneven partitions, two replicas, kill -9 and a
   });
   await project.configure({
     [`${table}_pg`]: route(`${database.url}?table=totals&key=window_start,sensor`),
-    [`${table}_ch`]: route(`${server("CLICKHOUSE").replace("http:", "clickhouse:")}?table=${table}&key=window_start,sensor`),
+    [`${table}_ch`]: route(
+      `${server("CLICKHOUSE").replace("http:", "clickhouse:")}?table=${table}&key=window_start,sensor`,
+    ),
     // Without a key, no row can be corrected, so one that was sent too early would show.
     [`${table}_log`]: route(`${database.url}?table=appended`),
   });
 
   const counted = () => database.countedBy(`${table}_pg`);
-  const reach = (count: number) => eventually(async () => (await counted()) >= count, `${count} counted`, PATIENT.timeout);
+  const reach = (count: number) =>
+    eventually(async () => (await counted()) >= count, `${count} counted`, PATIENT.timeout);
   const replicas = [project.serve(), project.serve()];
   for (const [index, count] of [5000, 12_000].entries()) {
     await reach(count);
@@ -87,7 +104,9 @@ it("ends equal to a GROUP BY with uneven partitions, two replicas, kill -9 and a
   });
   const expected = groupBy(partitions.flat());
   await expect.poll(targets, PATIENT).toEqual({ postgres: expected, clickhouse: expected });
-  await expect.poll(async () => linesOf(await database.select("SELECT DISTINCT * FROM appended")), PATIENT).toEqual(expected);
+  await expect
+    .poll(async () => linesOf(await database.select("SELECT DISTINCT * FROM appended")), PATIENT)
+    .toEqual(expected);
   expect(project.read("late.jsonl")).toEqual([]);
 
   // A late message corrects the keyed targets, and is a dead letter of the third route.
@@ -104,7 +123,9 @@ it("takes Kafka's timestamp as the time, in a route and in a copy", async () => 
   const all = readings(500, 5);
   await topic.send(1, all);
   const window = { ...WINDOW, time: undefined, store: "sqlite:windows.db" };
-  await project.configure({ [uniqueName()]: { from: topic.source, steps: [{ window }], to: "out.jsonl", on_error: "drop" } });
+  await project.configure({
+    [uniqueName()]: { from: topic.source, steps: [{ window }], to: "out.jsonl", on_error: "drop" },
+  });
 
   await project.succeed("run", "--drain");
   const step = "window?every=1m&key=sensor&fields.n=count&fields.total=sum(value)";

@@ -14,7 +14,9 @@ function mqttTopic(): string {
 it("turns MQTT readings into one row per sensor and minute, although the source then goes idle", async () => {
   const [project, topic] = [await createProject(), mqttTopic()];
   const window = { ...WINDOW, grace: "5s", store: "sqlite:windows.db" };
-  await project.configure({ [uniqueName()]: { from: topic, steps: [{ window }], to: "out.jsonl", dead_letter: "late.jsonl" } });
+  await project.configure({
+    [uniqueName()]: { from: topic, steps: [{ window }], to: "out.jsonl", dead_letter: "late.jsonl" },
+  });
   await project.serve().line(/a crash counts the unacknowledged messages again/);
 
   const all = readings(300, 3);
@@ -27,8 +29,8 @@ it("turns MQTT readings into one row per sensor and minute, although the source 
 it("groups by the clock without a time, and keeps the unsent rows through a restart", async () => {
   const [project, topic] = [await createProject(), mqttTopic()];
   const name = uniqueName();
-    const window = { every: "1s", fields: { n: "count" }, grace: "5s", store: "sqlite:windows.db" };
-    await project.configure({ [name]: { from: topic, steps: [{ window }], to: "out.jsonl", on_error: "drop" } });
+  const window = { every: "1s", fields: { n: "count" }, grace: "5s", store: "sqlite:windows.db" };
+  await project.configure({ [name]: { from: topic, steps: [{ window }], to: "out.jsonl", on_error: "drop" } });
   const first = project.serve();
   await first.line(/window keeps its rows/);
   await project.send(topic, readings(50, 1));
@@ -37,7 +39,8 @@ it("groups by the clock without a time, and keeps the unsent rows through a rest
 
   const total = () => project.read("out.jsonl").reduce((sum, { n }) => sum + Number(n), 0);
   await expect.poll(total, PATIENT).toBe(50);
-  for (const row of project.read("out.jsonl")) expect(Date.now() - Date.parse(`${row.window_start}`)).toBeLessThan(30 * MINUTE);
+  for (const row of project.read("out.jsonl"))
+    expect(Date.now() - Date.parse(`${row.window_start}`)).toBeLessThan(30 * MINUTE);
 });
 
 it("counts a queue's messages once while the target keeps losing its connection", async () => {
@@ -89,7 +92,10 @@ it("counts a JetStream message once after kill -9", async () => {
   const stream = `${server("NATS")}/${name}.readings?stream=${name}`;
   const all = readings(6000, 10);
   await project.send(stream, all);
-  const steps = [{ limiter: { messages_per_second: 2000 } }, { window: { ...WINDOW, grace: "1s", store: database.url } }];
+  const steps = [
+    { limiter: { messages_per_second: 2000 } },
+    { window: { ...WINDOW, grace: "1s", store: database.url } },
+  ];
   await project.configure({ [name]: { from: stream, steps, to: "out.jsonl", dead_letter: "late.jsonl" } });
 
   const first = project.serve();

@@ -8,7 +8,21 @@ const STORES = {
   MariaDB: async () => server("MARIADB"),
 };
 /** A collation, a character set or the length of an id could merge these. */
-const SENSORS = ["a", "A", "a ", "á", "ß", "ss", "🌡", "🌧", "", "\0", "'); --", `${"x".repeat(300)}1`, `${"x".repeat(300)}2`];
+const SENSORS = [
+  "a",
+  "A",
+  "a ",
+  "á",
+  "ß",
+  "ss",
+  "🌡",
+  "🌧",
+  "",
+  "\0",
+  "'); --",
+  `${"x".repeat(300)}1`,
+  `${"x".repeat(300)}2`,
+];
 
 describe.each(Object.entries(STORES))("%s", (_, createStore) => {
   /** Each drain reads the new rows of a table, whose cursor gives them positions. */
@@ -19,10 +33,16 @@ describe.each(Object.entries(STORES))("%s", (_, createStore) => {
     return {
       ...project,
       store,
-      insert: (all: readonly Reading[]) => project.send(from, all.map((reading) => ({ id: ++id, ...reading }))),
+      insert: (all: readonly Reading[]) =>
+        project.send(
+          from,
+          all.map((reading) => ({ id: ++id, ...reading })),
+        ),
       async drain(options: object = {}) {
         const steps = [{ window: { ...WINDOW, store, ...options } }];
-        await project.configure({ [name]: { from: `${from}&cursor_column=id`, steps, to: "out.jsonl", dead_letter: "late.jsonl" } });
+        await project.configure({
+          [name]: { from: `${from}&cursor_column=id`, steps, to: "out.jsonl", dead_letter: "late.jsonl" },
+        });
         return await project.run("run", "--drain");
       },
     };
@@ -34,7 +54,10 @@ describe.each(Object.entries(STORES))("%s", (_, createStore) => {
 
     for (const sent of [all, [...all, ...all]]) {
       await route.insert(all);
-      expect(await route.drain({ keep: "1h" })).toMatchObject({ code: 0, output: expect.stringContaining("counts are exact") });
+      expect(await route.drain({ keep: "1h" })).toMatchObject({
+        code: 0,
+        output: expect.stringContaining("counts are exact"),
+      });
       expect(linesOf(route.read("out.jsonl").slice(-2 * SENSORS.length))).toEqual(groupBy(sent));
     }
     expect(route.read("out.jsonl")).toHaveLength(4 * SENSORS.length);
@@ -45,7 +68,10 @@ describe.each(Object.entries(STORES))("%s", (_, createStore) => {
     const finished = readings(20, 2);
     await route.insert([...finished, { at: new Date(Date.now() + 3_600_000).toISOString(), sensor: "s", value: 1 }]);
 
-    expect(await route.drain()).toMatchObject({ code: 0, output: expect.stringContaining("keeps 1 row(s) of the unfinished windows") });
+    expect(await route.drain()).toMatchObject({
+      code: 0,
+      output: expect.stringContaining("keeps 1 row(s) of the unfinished windows"),
+    });
     expect(linesOf(route.read("out.jsonl"))).toEqual(groupBy(finished));
 
     const changed = await route.drain({ every: "5m" });

@@ -63,6 +63,10 @@ export const CASES: Cases = {
   "Values of a parsed message": (limit) => copy(withValues(limit + 1), EDIT),
   "Size of parsed JSON": (limit) => copy(withBytes(limit + 1), EDIT),
   "Name of a CSV column": (limit) => copy(`{"${"k".repeat(limit + 1)}":1}`, "out.csv"),
+  "Key of a window": (limit) => {
+    const source = "in.jsonl|window?every=1m&key=text&fields.n=count";
+    return refusal({ "in.jsonl": `{"text":"${"x".repeat(limit - 1)}"}\n` }, "copy", source, "null:");
+  },
   "Parts of a message": (limit) => copy(`[${"0,".repeat(limit)}0]`, "null:|split"),
   "Copies of a parent": (limit) => {
     const line = JSON.stringify({ text: "x".repeat(MEBIBYTE), items: new Array(limit / MEBIBYTE).fill(0) });
