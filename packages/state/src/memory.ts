@@ -1,4 +1,5 @@
 import type { Clock, Logger, StateEntry, StateStore, StateWrite, StoreDefinition, WriteResult } from "@mqb/core/plugin";
+import { conflictWith, isAllowed } from "./conditions.ts";
 import { stateErrors } from "./errors.ts";
 import { parseStateUrl } from "./state-url.ts";
 
@@ -55,7 +56,8 @@ class MemoryEntries {
         const open = entries();
         return keys.map((key) => open.get(key));
       },
-      putMany: async (writes) => entries().putMany(writes),
+      putMany: async (writes, options) => entries().putMany(writes, options?.atomic === true),
+      hasAtomicWrites: true,
       deleteMany: async (keys) => {
         const open = entries();
         for (const key of keys) open.entries.delete(key);
@@ -66,8 +68,12 @@ class MemoryEntries {
     };
   }
 
-  private putMany(writes: readonly StateWrite[]): readonly WriteResult[] {
-    const results = writes.map((write) => this.put(write));
+  private putMany(writes: readonly StateWrite[], isAtomic: boolean): readonly WriteResult[] {
+    if (isAtomic && !writes.every((write) => isAllowed(write, this.get(write.key))))
+      return writes.map(({ key }) => conflictWith(this.get(key)));
+
+    // Do not check an atomic write again, because an entry may have expired since.
+    const results = writes.map((write) => (isAtomic ? this.set(write) : this.put(write)));
     if (this.entries.size > this.maxKeys) this.evict();
     return results;
   }
@@ -79,11 +85,12 @@ class MemoryEntries {
     return undefined;
   }
 
-  private put({ key, value, expectedVersion, expiresAt }: StateWrite): WriteResult {
-    const current = this.get(key);
-    if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
-      return current ? { type: "conflict", current } : { type: "conflict" };
-    }
+  private put(write: StateWrite): WriteResult {
+    const current = this.get(write.key);
+    return isAllowed(write, current) ? this.set(write) : conflictWith(current);
+  }
+
+  private set({ key, value, expiresAt }: StateWrite): WriteResult {
     const version = String(++this.versions);
     const entry = { key, value: Uint8Array.from(value), version };
     this.entries.delete(key);

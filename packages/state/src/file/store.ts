@@ -2,6 +2,7 @@ import { mkdir, readFile, realpath, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Clock, StateEntry, StateStore, StateWrite, StoreDefinition, WriteResult } from "@mqb/core/plugin";
 import { isMqbError } from "@mqb/core/plugin";
+import { conflictWith, isAllowed } from "../conditions.ts";
 import { stateErrors } from "../errors.ts";
 import { GroupCommit } from "../group-commit.ts";
 import { acquireFileLock } from "../lock.ts";
@@ -50,6 +51,7 @@ type Change = (entries: Map<string, FileEntry>) => boolean;
  * a write are combined into the next one.
  */
 class FileStore implements StateStore {
+  readonly hasAtomicWrites = true;
   private readonly path: string;
   private readonly clock: Clock;
   private readonly lockWaitMs: number;
@@ -73,12 +75,23 @@ class FileStore implements StateStore {
     });
   }
 
-  async putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]> {
+  async putMany(
+    writes: readonly StateWrite[],
+    options?: { readonly atomic?: boolean },
+  ): Promise<readonly WriteResult[]> {
     // Copy now: the caller may reuse its buffers.
     const prepared = writes.map(({ value, expiresAt }) => createEntry(value, expiresAt));
     let results: readonly WriteResult[] = [];
     await this.change((entries) => {
-      results = writes.map((write, i) => this.put(entries, write, prepared[i]!));
+      const now = this.clock.now();
+      const currentOf = ({ key }: StateWrite) => {
+        const entry = this.live(entries.get(key), now);
+        return entry && asState(key, entry);
+      };
+      const isRejected = options?.atomic && !writes.every((write) => isAllowed(write, currentOf(write)));
+      results = writes.map((write, i) =>
+        isRejected ? conflictWith(currentOf(write)) : this.put(entries, write, prepared[i]!, now),
+      );
       return results.some((result) => result.type === "written");
     });
     return results;
@@ -137,18 +150,17 @@ class FileStore implements StateStore {
     this.snapshot = { entries, fingerprint: await fingerprintOf(this.path) };
   }
 
-  private put(entries: Map<string, FileEntry>, { key, expectedVersion }: StateWrite, prepared: FileEntry): WriteResult {
-    const current = this.live(entries.get(key));
-    if (expectedVersion !== undefined && expectedVersion !== (current?.version ?? null)) {
-      return current ? { type: "conflict", current: asState(key, current) } : { type: "conflict" };
-    }
+  private put(entries: Map<string, FileEntry>, write: StateWrite, prepared: FileEntry, now: number): WriteResult {
+    const { key } = write;
+    const current = this.live(entries.get(key), now);
+    if (!isAllowed(write, current)) return conflictWith(current && asState(key, current));
     const entry = nextRevision(prepared, current);
     entries.set(key, entry);
     return { type: "written", version: entry.version };
   }
 
-  private live(entry: FileEntry | undefined): FileEntry | undefined {
-    return entry?.expiresAt !== undefined && entry.expiresAt <= this.clock.now() ? undefined : entry;
+  private live(entry: FileEntry | undefined, now = this.clock.now()): FileEntry | undefined {
+    return entry?.expiresAt !== undefined && entry.expiresAt <= now ? undefined : entry;
   }
 }
 
