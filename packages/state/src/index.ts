@@ -7,5 +7,8 @@ export { fileStore } from "./file/store.ts";
 export { GroupCommit } from "./group-commit.ts";
 export type { KeyDirectories, StateReport } from "./key-directories.ts";
 export { acquireFileLock, type FileLockResult } from "./lock.ts";
+export { FRAME_HEADER_SIZE, frameEnd, seal } from "./log/frame.ts";
+export { type FrameScan, type Range, scanFrames } from "./log/scan.ts";
+export { appendFrames, keepDamaged, writeLog } from "./log/write.ts";
 export { memoryStore } from "./memory.ts";
 export { isLocalStore } from "./state-url.ts";

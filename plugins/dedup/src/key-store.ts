@@ -1,5 +1,6 @@
 import type { Message } from "@mqb/sdk";
-import { FRAME_HEADER_SIZE, FrameKind, KEY_SIZE, keysFrame, replyFrame, seal } from "./log/frame.ts";
+import { FRAME_HEADER_SIZE, seal } from "@mqb/state";
+import { FrameKind, KEY_SIZE, keysFrame, replyFrame } from "./log/frame.ts";
 import type { Log, StoredReply } from "./log/log.ts";
 import { ReserveResult, type Table } from "./table/table.ts";
 

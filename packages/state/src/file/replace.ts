@@ -1,19 +1,36 @@
 import { randomBytes } from "node:crypto";
-import { open, readdir, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
 /**
  * Creates or replaces a file atomically, and syncs it to disk. The directory must exist.
  * @param mode The permissions, before the umask applies. Default: those of the replaced file, or 0o600 for a new one.
  */
-export async function replaceFile(path: string, text: string, mode?: number): Promise<void> {
+export function replaceFile(path: string, text: string, mode?: number): Promise<void> {
+  return replaceFileWith(path, (file) => file.writeFile(text), { mode });
+}
+
+export interface ReplaceOptions {
+  /** As in `replaceFile`. */
+  readonly mode?: number | undefined;
+  /** The path of the temporary file, which is overwritten. Default: a random name that `removeTemporaryFiles` knows. */
+  readonly temporary?: string;
+}
+
+/** Like `replaceFile`, for content that `fill` writes in several steps. */
+export async function replaceFileWith(
+  path: string,
+  fill: (file: FileHandle) => Promise<void>,
+  { mode, temporary: named }: ReplaceOptions = {},
+): Promise<void> {
   const directory = dirname(path);
   // A random name prevents symbolic link attacks and collisions.
-  const temporary = `${path}.${process.pid}.${randomBytes(8).toString("hex")}.tmp`;
+  const temporary = named ?? `${path}.${process.pid}.${randomBytes(8).toString("hex")}.tmp`;
+  if (named !== undefined) await rm(named, { force: true });
   try {
     const file = await open(temporary, "wx", mode ?? (await modeOf(path)));
     try {
-      await file.writeFile(text);
+      await fill(file);
       await file.sync();
     } finally {
       await file.close();

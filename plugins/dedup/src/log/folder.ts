@@ -1,6 +1,8 @@
-import { type FileHandle, mkdir, readdir, rm, stat } from "node:fs/promises";
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { writeLog } from "@mqb/state";
 import { errors, folderUnavailable, notAFolder } from "../errors.ts";
+import { HEADER_SIZE, headerOf } from "./frame.ts";
 
 const SEGMENT_NAME = /^keys-(\d{10})\.log$/;
 const TEMPORARY = /^keys-\d{10}\.log\.tmp$/;
@@ -56,11 +58,12 @@ export async function createFolder(folder: string): Promise<void> {
   }
 }
 
-/** Writes all buffers at a position, continuing after short writes. */
-export async function writeAll(file: FileHandle, buffers: readonly Buffer[], position: number): Promise<void> {
-  const bytes = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers);
-  for (let at = 0; at < bytes.length; ) {
-    const { bytesWritten } = await file.write(bytes, at, bytes.length - at, position + at);
-    at += bytesWritten;
-  }
+/** Creates or replaces a segment atomically. A crash must not leave one without a header, which the next start would reject. */
+export function writeSegment(
+  path: string,
+  seed: Uint8Array,
+  frames: Iterable<Buffer> | AsyncIterable<Buffer>,
+): Promise<void> {
+  const content = { headerSize: HEADER_SIZE, header: () => headerOf(seed), frames };
+  return writeLog(path, content, { mode: 0o600, temporary: `${path}.tmp` });
 }

@@ -1,25 +1,23 @@
 import { crc32 } from "node:zlib";
 import { idFromBytes, idToBytes, Message, StoredFormat } from "@mqb/sdk";
 import { storeErrors } from "@mqb/sdk/unstable";
+import { FRAME_HEADER_SIZE, seal } from "@mqb/state";
 
 /**
- * A segment is a 64-byte header followed by frames. Numbers are little-endian, and everything begins at a
+ * A segment is a 64-byte header followed by the frames of `@mqb/state`. Numbers are little-endian, and everything begins at a
  * multiple of 8.
  *
  *     header: "MQBDEDUP", u32 version, u32 0, 16 bytes seed, 28 bytes 0, u32 CRC-32 of all that
- *     frame:  "MQBf", u32 kind, u32 length of the body, u32 CRC-32 of kind, length and body; the body
  *     kind 1: keys, of 24 bytes each: 16 bytes hash, f64 expiry in Unix milliseconds
  *     kind 2: a reply: one key as above; u32 length of what follows as JSON, [key, value] pairs of metadata; u32 length
  *             of the payload; 16 bytes id; the JSON; the payload; 0 to 7 bytes 0
  */
 export const HEADER_SIZE = 64;
-export const FRAME_HEADER_SIZE = 16;
 export const KEY_SIZE = 24;
 export const FrameKind = { keys: 1, reply: 2 } as const;
 const FORMAT = new StoredFormat(1);
 
 const FILE_MAGIC = Buffer.from("MQBDEDUP");
-export const FRAME_MAGIC: Buffer = Buffer.from("MQBf");
 const SEED_OFFSET = 16;
 const SEED_SIZE = 16;
 const HEADER_CRC_OFFSET = 60;
@@ -71,29 +69,6 @@ export function keysFrame(count: number): KeysFrame {
     words: new Uint32Array(buffer, FRAME_HEADER_SIZE),
     doubles: new Float64Array(buffer, FRAME_HEADER_SIZE),
   };
-}
-
-/** Writes the header of a filled frame. */
-export function seal(frame: Buffer, kind: number): Buffer {
-  FRAME_MAGIC.copy(frame);
-  frame.writeUInt32LE(kind, 4);
-  frame.writeUInt32LE(frame.length - FRAME_HEADER_SIZE, 8);
-  frame.writeUInt32LE(checksum(frame, 0, frame.length), 12);
-  return frame;
-}
-
-/** Returns the end of the valid frame at `at`, or -1. */
-export function frameEnd(bytes: Buffer, at: number): number {
-  if (at + FRAME_HEADER_SIZE > bytes.length) return -1;
-  for (let i = 0; i < FRAME_MAGIC.length; i++) if (bytes[at + i] !== FRAME_MAGIC[i]) return -1;
-  const length = bytes.readUInt32LE(at + 8);
-  const end = at + FRAME_HEADER_SIZE + length;
-  if (end > bytes.length || length % 8 !== 0) return -1;
-  return bytes.readUInt32LE(at + 12) === checksum(bytes, at, end) ? end : -1;
-}
-
-function checksum(bytes: Buffer, at: number, end: number): number {
-  return crc32(bytes.subarray(at + FRAME_HEADER_SIZE, end), crc32(bytes.subarray(at + 4, at + 12)));
 }
 
 const LENGTHS_OFFSET = KEY_SIZE;

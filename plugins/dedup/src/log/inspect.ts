@@ -1,9 +1,10 @@
 import { join } from "node:path";
+import type { Range } from "@mqb/state";
 import { fileName, listFiles } from "./folder.ts";
 import { checkVersion } from "./frame.ts";
 import { readSegment } from "./log.ts";
 import { checkSeed } from "./open.ts";
-import { forEachKey, type Range, type Scan, scan } from "./scan.ts";
+import { forEachKey, type Scan, scan } from "./scan.ts";
 
 /** The result of checking one segment. */
 export interface FileReport {

@@ -1,11 +1,11 @@
-import { type FileHandle, open, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Message } from "@mqb/sdk";
 import { describeError } from "@mqb/sdk";
-import { GroupCommit, syncDirectory } from "@mqb/state";
+import { appendFrames, FRAME_HEADER_SIZE, frameEnd, GroupCommit } from "@mqb/state";
 import { closedError, folderUnavailable } from "../errors.ts";
-import { fileName, writeAll } from "./folder.ts";
-import { FRAME_HEADER_SIZE, frameEnd, headerOf, readReply } from "./frame.ts";
+import { fileName, writeSegment } from "./folder.ts";
+import { HEADER_SIZE, readReply } from "./frame.ts";
 
 /** The segment size. Expired keys are deleted one segment at a time. */
 const SEGMENT_BYTES = 16 * 1024 * 1024;
@@ -123,13 +123,7 @@ export class Log {
     if (this.failure !== undefined) throw this.failure;
     const { segment, file } = await this.writable();
     const frames = appends.flatMap((append) => append.frames);
-    try {
-      await writeAll(file, frames, segment.size);
-    } catch (error) {
-      // Remove a partial write.
-      await file.truncate(segment.size).catch(() => {});
-      throw error;
-    }
+    await appendFrames(file, frames, segment.size);
     if (this.durable) await this.sync(file);
     else this.scheduleSync();
     if (this.failure !== undefined) throw this.failure;
@@ -157,14 +151,9 @@ export class Log {
       await file.close();
     }
     this.isAppendable = true;
-    const header = headerOf(this.options.seed);
-    const segment: Segment = { number: (last?.number ?? 0) + 1, size: header.length, expiresAt: 0 };
-    // A crash must not leave a segment without a header, which the next start would reject.
+    const segment: Segment = { number: (last?.number ?? 0) + 1, size: HEADER_SIZE, expiresAt: 0 };
     const path = this.path(segment.number);
-    await rm(`${path}.tmp`, { force: true });
-    await writeFile(`${path}.tmp`, header, { flag: "wx", mode: 0o600, flush: true });
-    await rename(`${path}.tmp`, path);
-    await syncDirectory(this.options.folder);
+    await writeSegment(path, this.options.seed, []);
     const file = await open(path, "r+");
     segments.push(segment);
     this.active = { segment, file };

@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { open, rename, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger } from "@mqb/sdk";
-import { acquireFileLock, type FileLockResult, syncDirectory } from "@mqb/state";
+import { acquireFileLock, type FileLockResult, seal } from "@mqb/state";
 import { errors, folderUnavailable, invalidConfig } from "../errors.ts";
 import { Table } from "../table/table.ts";
-import { createFolder, fileName, listFiles, removeTemporaryFiles, writeAll } from "./folder.ts";
-import { FrameKind, HEADER_SIZE, headerOf, KEY_SIZE, keysFrame, requireSeed, seal } from "./frame.ts";
+import { createFolder, fileName, listFiles, removeTemporaryFiles, writeSegment } from "./folder.ts";
+import { FrameKind, KEY_SIZE, keysFrame, requireSeed } from "./frame.ts";
 import { Log, readSegment, type Segment, type StoredReply } from "./log.ts";
 import { forEachKey, type Scan, scan } from "./scan.ts";
 
@@ -149,23 +149,10 @@ function warnOfDamage({ damaged, unfinished }: Scan, file: string, folder: strin
 
 /** Rewrites the unexpired keys to a new segment and deletes the others. A crash leaves both, which is harmless. */
 async function compact(folder: string, { segments, seed }: Loaded, now: number): Promise<void> {
-  const number = segments.at(-1)!.number + 1;
-  const path = join(folder, fileName(number));
-  const file = await open(`${path}.tmp`, "w", 0o600);
-  try {
-    let at = HEADER_SIZE;
-    await writeAll(file, [headerOf(seed!)], 0);
-    for (const segment of segments) {
-      const frames = unexpiredFrames(await readSegment(folder, segment.number), now);
-      await writeAll(file, frames, at);
-      at += frames.reduce((sum, frame) => sum + frame.length, 0);
-    }
-    await file.sync();
-  } finally {
-    await file.close();
+  async function* frames(): AsyncGenerator<Buffer> {
+    for (const { number } of segments) yield Buffer.concat(unexpiredFrames(await readSegment(folder, number), now));
   }
-  await rename(`${path}.tmp`, path);
-  await syncDirectory(folder);
+  await writeSegment(join(folder, fileName(segments.at(-1)!.number + 1)), seed!, frames());
   for (const segment of segments) await rm(join(folder, fileName(segment.number)), { force: true });
 }
 

@@ -1,13 +1,12 @@
-import { constants } from "node:fs";
-import { copyFile, link, rename, rm, stat, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { syncDirectory } from "@mqb/state";
+import { keepDamaged, type Range, syncDirectory } from "@mqb/state";
 import { folderUnavailable } from "../errors.ts";
-import { fileName, listFiles } from "./folder.ts";
-import { HEADER_SIZE, headerOf, requireSeed } from "./frame.ts";
+import { fileName, listFiles, writeSegment } from "./folder.ts";
+import { HEADER_SIZE, requireSeed } from "./frame.ts";
 import { readSegment } from "./log.ts";
 import { checkSeed, lockFolder } from "./open.ts";
-import { type Range, type Scan, scan } from "./scan.ts";
+import { type Scan, scan } from "./scan.ts";
 
 /** The result of repairing one segment. */
 export interface Repaired {
@@ -54,41 +53,23 @@ export async function repairFolder(folder: string, lockWaitMs?: number): Promise
 
 async function repairFile(folder: string, number: number, scanned: Scan, seed: Buffer): Promise<Repaired> {
   const file = join(folder, fileName(number));
-  const kept = await unusedName(`${file}.damaged`);
+  const kept = await keepDamaged(file);
   const validBytes = sizeOf(scanned.frames);
   const usable = validBytes > 0;
   const bytes = usable ? HEADER_SIZE + validBytes : 0;
-  if (!usable) await rename(file, kept);
-  else {
-    await write(`${file}.tmp`, headerOf(seed), await readSegment(folder, number), scanned.frames);
-    // Link instead of renaming, so that the segment never disappears.
-    await link(file, kept).catch(() => copyFile(file, kept, constants.COPYFILE_EXCL));
-    await rename(`${file}.tmp`, file);
+  if (usable) {
+    const content = await readSegment(folder, number);
+    await writeSegment(file, seed, [Buffer.concat(scanned.frames.map(({ from, to }) => content.subarray(from, to)))]);
+  } else {
+    await rm(file);
+    await syncDirectory(folder);
   }
-  await syncDirectory(folder);
   const lost = usable
     ? sizeOf(scanned.damaged) + (scanned.unfinished ? sizeOf([scanned.unfinished]) : 0)
     : scanned.size;
   return { file, kept, lost, bytes };
 }
 
-async function write(path: string, header: Buffer, bytes: Buffer, frames: readonly Range[]): Promise<void> {
-  await rm(path, { force: true });
-  const chunks = [header, ...frames.map(({ from, to }) => bytes.subarray(from, to))];
-  await writeFile(path, Buffer.concat(chunks), { flag: "wx", mode: 0o600, flush: true });
-}
-
 function sizeOf(ranges: readonly Range[]): number {
   return ranges.reduce((sum, { from, to }) => sum + to - from, 0);
-}
-
-async function unusedName(path: string): Promise<string> {
-  for (let n = 0; ; n++) {
-    const name = n === 0 ? path : `${path}-${n}`;
-    const exists = await stat(name).then(
-      () => true,
-      () => false,
-    );
-    if (!exists) return name;
-  }
 }

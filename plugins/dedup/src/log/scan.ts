@@ -1,53 +1,15 @@
-import { FRAME_HEADER_SIZE, FRAME_MAGIC, FrameKind, frameEnd, HEADER_SIZE, KEY_SIZE, readHeader } from "./frame.ts";
-
-/** A byte range. */
-export interface Range {
-  readonly from: number;
-  readonly to: number;
-}
+import { FRAME_HEADER_SIZE, type FrameScan, type Range, scanFrames } from "@mqb/state";
+import { FrameKind, HEADER_SIZE, KEY_SIZE, readHeader } from "./frame.ts";
 
 /** The structure of one segment. */
-export interface Scan {
+export interface Scan extends FrameScan {
   readonly size: number;
   /** Undefined if the header is unreadable. */
   readonly header: { readonly seed: Buffer } | undefined;
-  /** The valid frames, in order. */
-  readonly frames: readonly Range[];
-  /** Corrupt ranges between valid frames. */
-  readonly damaged: readonly Range[];
-  /** An incomplete write after the last frame. */
-  readonly unfinished: Range | undefined;
 }
 
-/** Scans a segment, resuming at the next valid frame after corruption. */
 export function scan(bytes: Buffer): Scan {
-  const header = readHeader(bytes);
-  const frames: Range[] = [];
-  const damaged: Range[] = [];
-  let unfinished: Range | undefined;
-  const start = Math.min(HEADER_SIZE, bytes.length);
-  for (let at = start; at < bytes.length; ) {
-    const end = frameEnd(bytes, at);
-    if (end >= 0) {
-      frames.push({ from: at, to: end });
-      at = end;
-      continue;
-    }
-    const next = nextFrame(bytes, at + 1);
-    if (next < 0) {
-      unfinished = { from: at, to: bytes.length };
-      break;
-    }
-    damaged.push({ from: at, to: next });
-    at = next;
-  }
-  return { size: bytes.length, header, frames, damaged, unfinished };
-}
-
-function nextFrame(bytes: Buffer, from: number): number {
-  for (let at = bytes.indexOf(FRAME_MAGIC, from); at >= 0; at = bytes.indexOf(FRAME_MAGIC, at + 1))
-    if (frameEnd(bytes, at) >= 0) return at;
-  return -1;
+  return { size: bytes.length, header: readHeader(bytes), ...scanFrames(bytes, HEADER_SIZE) };
 }
 
 /** Visits every key of the valid frames. `words` is valid only during the call. */
