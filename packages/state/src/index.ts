@@ -1,7 +1,8 @@
 export { stateErrors } from "./errors.ts";
-export { checkStateFileFormat } from "./file/document.ts";
+export { checkStateFileFormat, isStateLog } from "./file/document.ts";
 export { locateStateFile } from "./file/location.ts";
 export { nearestDirectory } from "./file/probe.ts";
+export { repairStateLog } from "./file/repair.ts";
 export { replaceFile, syncDirectory } from "./file/replace.ts";
 export { fileStore } from "./file/store.ts";
 export { GroupCommit } from "./group-commit.ts";

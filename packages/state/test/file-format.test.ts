@@ -80,8 +80,10 @@ it.each([
   ["  \n", "MQB_STORE_HEADER_LOST"],
   ['["a"]', "MQB_STORE_HEADER_LOST"],
   ["null", "MQB_STORE_HEADER_LOST"],
-  ['{"a": "1", "mqb_format_2": ""}', "MQB_STORE_NEWER"],
-  ['{"mqb_format_2": "", "trunca', "MQB_STORE_NEWER"],
+  ['{"a": "1", "mqb_format_3": ""}', "MQB_STORE_NEWER"],
+  ['{"mqb_format_3": "", "trunca', "MQB_STORE_NEWER"],
+  ['{"mqb_format_2":"","mqb_format_3":""}\n', "MQB_STORE_NEWER"],
+  ['{"mqb_format_2":"0123', "MQB_STORE_HEADER_LOST"],
   ['{"a": {"mqb_entry": 2}}', "MQB_STORE_NEWER"],
 ])("rejects the format of the file %j", async (content, code) => {
   await using dir = await TempDir.create();
@@ -92,7 +94,7 @@ it.each([
 
 it("does not take the keys or values of messages for a version", async () => {
   await using dir = await TempDir.create();
-  const hostile = ['{"mqb_entry": 2, "mqb_format_2": ""}', ',"mqb_format_2', "sums:mqb_format_2"];
+  const hostile = ['{"mqb_entry": 2, "mqb_format_3": ""}', ',"mqb_format_3', "sums:mqb_format_3"];
   await (await open(dir.file("cp.json"))).putMany(hostile.map((key) => text(key, key)));
   expect(await (await open(dir.file("cp.json"))).getMany(hostile)).not.toContain(undefined);
 });

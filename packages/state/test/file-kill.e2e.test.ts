@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import { readdir, stat } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { systemClock } from "@mqb/core/plugin";
 import { runProcess, TempDir } from "@mqb/testkit";
@@ -48,4 +50,28 @@ it("lets two processes share a file, and one continues when the other is killed"
   }
   await survivor.kill();
   expect((await stored(path, "survivor")).number).toBeGreaterThanOrEqual(lastReported(survivor.stdout));
+});
+
+it("survives a kill at each step of a migration, an append and a compaction", async () => {
+  const script = fileURLToPath(new URL("crashing-writer.mjs", import.meta.url));
+  for (let call = 1; ; call++) {
+    await using dir = await TempDir.create();
+    const path = await dir.write("state.json", '{"old": "kept", "a": "0", "b": "0"}');
+    const { status, stdout, stderr } = spawnSync(process.execPath, [script, path, String(call)], { encoding: "utf8" });
+    expect(stderr).toBe("");
+
+    const store = await openFile(path, systemClock);
+    await store.putMany([{ key: "after", value: Buffer.from("1") }]);
+    const [old, a, b] = (await store.getMany(["old", "a", "b"])).map((entry) => Buffer.from(entry!.value).toString());
+    expect(old).toBe("kept");
+    expect(a === b).toBe(true);
+    expect([0, 1]).toContain(Number(a![0]) - lastReported(stdout));
+    expect(await readdir(dir.path)).toEqual(["state.json"]);
+    if (status !== 0) continue;
+
+    // The last run was not killed, and has compacted its three writes.
+    expect((await stat(path)).size).toBeLessThan(500_000);
+    expect(call).toBeGreaterThan(10);
+    return;
+  }
 });

@@ -1,7 +1,11 @@
 import { isMap } from "@mqb/core/plugin";
+import { StoredFormat } from "@mqb/sdk";
 import { storeErrors } from "@mqb/sdk/unstable";
 import { stateErrors } from "../errors.ts";
-import { type FileEntry, FORMAT, formatEntry, parseEntry } from "./entry.ts";
+import { ENTRY_FORMAT, type FileEntry, formatEntry, parseEntry } from "./entry.ts";
+
+/** Version 1 is a JSON document, and version 2 a log. A small file is still written as version 1. */
+const FORMAT = new StoredFormat(2);
 
 export type Entries = ReadonlyMap<string, FileEntry>;
 
@@ -11,17 +15,24 @@ export type Entries = ReadonlyMap<string, FileEntry>;
  */
 const REVISIONS = "mqb:revisions";
 
+/** Whether the content of a state file starts like a log. A document has a line break after its brace. */
+export function isStateLog(text: string): boolean {
+  return text.startsWith('{"mqb_format_2":"');
+}
+
 /**
  * Works on the text, so that it also protects a truncated file from a repair.
  * @throws One of `storeErrors` if the file does not begin like a state file, or was written by a newer release.
  */
-export function checkStateFileFormat(text: string, path: string): void {
+export function checkStateFileFormat(content: string, path: string): void {
   const store = `the state file ${path}`;
+  // Only the first line of a log is JSON.
+  const text = isStateLog(content) ? content.split("\n", 1)[0]! : content;
   if (!/^\s*\{/.test(text)) throw storeErrors.HEADER_LOST({ store });
 
   // Quotes are escaped inside a key or a value, so only a member of the file itself can match.
   FORMAT.checkMarker(store, new RegExp(`[{,]\\s*"${FORMAT.nextMarker}"\\s*:`).test(text));
-  for (const [, version] of text.matchAll(/\{\s*"mqb_entry":\s*(\d+)/g)) FORMAT.check(store, version);
+  for (const [, version] of text.matchAll(/\{\s*"mqb_entry":\s*(\d+)/g)) ENTRY_FORMAT.check(store, version);
 }
 
 /** Parses a state file. Throws a `config` error for content that neither mqb nor mq-bridge writes. */

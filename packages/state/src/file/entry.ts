@@ -4,8 +4,8 @@ import { asBuffer } from "@mqb/core/plugin";
 import { StoredFormat } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
 
-/** Covers the file and its entries. */
-export const FORMAT: StoredFormat = new StoredFormat(1);
+/** The version of the object form of an entry in a document. */
+export const ENTRY_FORMAT: StoredFormat = new StoredFormat(1);
 
 /** An entry of the state file. */
 export interface FileEntry {
@@ -27,6 +27,10 @@ export function createEntry(value: Uint8Array, expiresAt: number | undefined): F
   return expiresAt === undefined ? { value: copy, version } : { value: copy, version, expiresAt };
 }
 
+export function isLive({ expiresAt }: FileEntry, now: number): boolean {
+  return expiresAt === undefined || expiresAt > now;
+}
+
 /** Ensures that the version changes even if the value does not. */
 export function nextRevision(next: FileEntry, current: FileEntry | undefined): FileEntry {
   if (!current || !isPlain(next) || !isPlain(current)) return next;
@@ -39,7 +43,7 @@ export function parseEntry(stored: unknown, revision: number | undefined): FileE
   if (typeof stored === "string") return textEntry(Buffer.from(stored), revision);
   if (typeof stored !== "object" || stored === null) return undefined;
   const { [MARK]: mark, version, text, base64, expires_at_ms: expiresAt } = stored as Record<string, unknown>;
-  if (mark !== FORMAT.version || typeof version !== "string") return undefined;
+  if (mark !== ENTRY_FORMAT.version || typeof version !== "string") return undefined;
   if (expiresAt !== undefined && typeof expiresAt !== "number") return undefined;
   const value = typeof text === "string" ? Buffer.from(text) : fromBase64(base64);
   if (!value) return undefined;
@@ -53,7 +57,10 @@ export function formatEntry(entry: FileEntry): string {
   const { version, expiresAt } = entry;
   const content = isUtf8(bytes) ? { text: bytes.toString("utf8") } : { base64: bytes.toString("base64") };
   const expiry = expiresAt === undefined ? {} : { expires_at_ms: expiresAt };
-  return JSON.stringify({ [MARK]: FORMAT.version, version, ...expiry, ...content }, null, 2).replaceAll("\n", "\n  ");
+  return JSON.stringify({ [MARK]: ENTRY_FORMAT.version, version, ...expiry, ...content }, null, 2).replaceAll(
+    "\n",
+    "\n  ",
+  );
 }
 
 function isPlain({ value, expiresAt }: FileEntry): boolean {

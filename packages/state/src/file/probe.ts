@@ -1,21 +1,24 @@
 import { constants } from "node:fs";
-import { access, readFile, stat } from "node:fs/promises";
+import { access, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { describeError, isMqbError } from "@mqb/core/plugin";
 import type { ProbeResult } from "@mqb/sdk/commands";
-import { parseDocument } from "./document.ts";
+import { StateFileReader } from "./reader.ts";
 
 /** Inspects the state file and its directory without creating either. */
 export async function probeStore(path: string): Promise<ProbeResult[]> {
   const directory = await nearestDirectory(dirname(path));
-  // Every write replaces the file, so the directory must be writable.
+  // Every write creates the lock, so the directory must be writable.
   return [await probeContents(path), await probeWritable(directory)];
 }
 
 async function probeContents(path: string): Promise<ProbeResult> {
   try {
-    const entries = parseDocument(await readFile(path, "utf8"), path);
-    return { check: "exists", ok: true, detail: `${path} holds ${entries.size} entries` };
+    await access(path);
+    const { size } = await new StateFileReader(path).read((content) =>
+      content.type === "log" ? content.log : content.entries,
+    );
+    return { check: "exists", ok: true, detail: `${path} holds ${size} entries` };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT")
       return { check: "exists", ok: true, detail: `${path} is created by the first write` };
