@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { describeError, systemClock, tryParseJson } from "@mqb/core/plugin";
-import { checkStateFileFormat, fileStore, type StateReport } from "@mqb/state";
+import { checkStateFileFormat, fileStore, isStateLog, repairStateLog, type StateReport } from "@mqb/state";
 import { hostErrors } from "../../errors.ts";
 
 /** The file store starts a document with one of these. */
@@ -31,6 +31,11 @@ export async function repairCheckpointFile(path: string): Promise<StateReport> {
   const text = await readFile(path, "utf8").catch((error: unknown) => {
     throw reject(`it cannot be read (${describeError(error)})`);
   });
+  if (isStateLog(text)) {
+    const { kept, lost } = await repairStateLog(path);
+    return { state: "repaired", details: [...report.details, `kept as ${kept}; dropped ${lost} unreadable bytes`] };
+  }
+
   const foreign = describeForeignContent(text);
   if (foreign !== undefined) throw reject(`it is not a checkpoint file, but contains ${foreign}`);
   checkStateFileFormat(text, path);
