@@ -32,6 +32,11 @@ export interface CheckpointOptions {
   readonly location?: string | undefined;
   /** The version of the value and its detail. Raise it when an older release would misread them. Default: version 1. */
   readonly format?: StoredFormat;
+  /**
+   * Returns the version that a position with this detail is written as. Use it if only some positions need the newest
+   * version, so that an older release can still read the others. Default: that of `format`.
+   */
+  versionOf?(detail: string | undefined): number;
   /** Called on first use. */
   open(): Promise<CheckpointStorage>;
   /**
@@ -98,6 +103,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
   const isOfRoute = isRouteKey(key);
   const location = isOfRoute ? options.location : undefined;
   const copy = parseCopyKey(key);
+  const versionOf = (detail?: string): number => options.versionOf?.(detail) ?? format.version;
   let isCopyRecorded = false;
   const parse = (value: string): string => {
     try {
@@ -129,7 +135,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
       if (value === undefined && holder === undefined) return undefined;
       return JSON.stringify({
         // Keep the version of a stored position, which a lease does not change.
-        mqb_checkpoint: value === undefined ? format.version : version,
+        mqb_checkpoint: value === undefined ? versionOf() : version,
         source,
         location,
         value,
@@ -153,7 +159,7 @@ export function storedCheckpoint(options: CheckpointOptions, now: () => number):
     async write(value, detail) {
       if (isDryRun) return;
       const text = JSON.stringify({
-        mqb_checkpoint: format.version,
+        mqb_checkpoint: versionOf(detail),
         source,
         location,
         value: parse(value),
