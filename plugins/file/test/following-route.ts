@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
-import { type Consumer, isEndOfInput, type OpenContext } from "@mqb/core/plugin";
+import { type Consumer, isEndOfInput, type OpenContext, type StateStore } from "@mqb/core/plugin";
 import { disposeSession, type FakeContext, fakeContext, TempDir } from "@mqb/testkit";
 import { onTestFinished } from "vitest";
 import { type FileOptions, fileConfig } from "../src/config.ts";
@@ -11,6 +11,8 @@ import { texts } from "./support.ts";
 /** Enough turns at the table's lock for a follower to read what a test has written. */
 const LOCK_TURNS = 40;
 
+type OpenStore = (url: string, context: FakeContext) => Promise<StateStore>;
+
 /** A source with a stored position and a target that accepts everything. Its time passes only in `wait`. */
 export class FollowingRoute {
   readonly dir: TempDir;
@@ -20,15 +22,16 @@ export class FollowingRoute {
   readonly losses: string[] = [];
   private readonly options: FileOptions;
   /** Has the store, the log and the clock of all runs. */
-  private readonly shared: FakeContext;
+  readonly shared: FakeContext;
   private context: OpenContext | undefined;
   private closing: ReturnType<OpenContext["closing"]>;
   private connection: { readonly consumer: Consumer; readonly stop: AbortController; ended: Promise<void> } | undefined;
   private failure: unknown;
+  private committing: Promise<void> | undefined;
 
   /** Call it in a test, at whose end the route stops and its folder is removed. */
-  static async create(options: FileOptions): Promise<FollowingRoute> {
-    const route = new FollowingRoute(await TempDir.create(), options);
+  static async create(options: FileOptions, openStore?: OpenStore): Promise<FollowingRoute> {
+    const route = new FollowingRoute(await TempDir.create(), options, openStore);
     onTestFinished(async () => {
       await route.stop();
       await route.dir.remove();
@@ -36,10 +39,13 @@ export class FollowingRoute {
     return route;
   }
 
-  private constructor(dir: TempDir, options: FileOptions) {
+  private constructor(dir: TempDir, options: FileOptions, openStore: OpenStore | undefined) {
     this.dir = dir;
     this.options = { group_id: "g", checkpoint_store: "memory:positions", ...options };
-    this.shared = fakeContext({ baseDir: dir.path });
+    this.shared = fakeContext({
+      baseDir: dir.path,
+      ...(openStore && { openStore: (url) => openStore(url, this.shared) }),
+    });
   }
 
   get warnings(): readonly string[] {
@@ -109,6 +115,12 @@ export class FollowingRoute {
     await this.wait(2);
   }
 
+  /** Like `wait(0)`, but also waits for the last acknowledgment, which takes longer with a store on disk. */
+  async idle(): Promise<void> {
+    await this.committing?.catch(() => {});
+    await this.settle();
+  }
+
   private async settle(): Promise<void> {
     const scanner = this.context?.session.get(SCANNER);
     for (let quietTurns = 0; quietTurns < LOCK_TURNS; quietTurns++) {
@@ -127,7 +139,8 @@ export class FollowingRoute {
       while (!signal.aborted) {
         const delivery = await consumer.receive(1000, signal);
         this.delivered.push(...texts(delivery.batch));
-        await delivery.commit();
+        this.committing = delivery.commit();
+        await this.committing;
       }
     } catch (error) {
       if (!isEndOfInput(error)) this.failure = error;

@@ -17,7 +17,7 @@ import { FileTable, type TableOptions } from "./follow/file-table.ts";
 import { Follower, type FollowerHooks, type RunState } from "./follow/follower.ts";
 import { FileFormats } from "./follow/formats.ts";
 import type { Selection } from "./follow/listing.ts";
-import type { Position } from "./follow/position.ts";
+import { isSamePosition, type Position } from "./follow/position.ts";
 import { HEAD_BYTES, MAX_PREFIX_BYTES } from "./follow/prefix-checksum.ts";
 import { Scanner } from "./follow/scanner.ts";
 import { OffsetFile } from "./offset-file.ts";
@@ -31,8 +31,8 @@ const LARGE_TABLE_FILES = 100;
 interface SourceState extends RunState {
   /** The position when the last table was closed. */
   position: Position | undefined;
-  /** What the store held at the last load or save, as JSON. */
-  stored: string | undefined;
+  /** What the store held at the last load or save. */
+  stored: StoredPosition | undefined;
 }
 
 export const STATE = sessionKey<SourceState>("file source");
@@ -173,11 +173,11 @@ class FileSource implements FollowerHooks {
   /** Continues the table of the previous connection, unless another process or a command has changed the stored position. */
   private async openScanner(stored: StoredPosition | undefined): Promise<Scanner> {
     const { context, state } = this;
-    const isUnchanged = isDeepStrictEqual(stored, state.stored && JSON.parse(state.stored));
+    const isUnchanged = isDeepStrictEqual(stored, asStored(state.stored));
     if (!isUnchanged) {
       await this.disposeScanner();
       state.position = undefined;
-      state.stored = JSON.stringify(stored);
+      state.stored = asStored(stored);
     }
 
     const previous = context.session.get(SCANNER);
@@ -301,11 +301,12 @@ class FileSource implements FollowerHooks {
 
   private async writePosition(): Promise<void> {
     const position = this.scanner?.table.position;
-    const text = JSON.stringify(position);
-    if (!position || text === this.state.stored) return;
+    if (!position) return;
 
-    await this.store?.save(position);
-    this.state.stored = text;
+    const { stored } = this.state;
+    const isUnchanged = stored && "since" in stored && "files" in stored && isSamePosition(position, stored);
+    if (!isUnchanged) await this.store?.save(position);
+    this.state.stored = position;
   }
 
   private async recover(): Promise<void> {
@@ -348,4 +349,9 @@ class FileSource implements FollowerHooks {
     if (format.settings.format !== "csv") return 0;
     return hasDelivered ? layout?.start.offset : undefined;
   }
+}
+
+/** Copies a position through JSON, which drops the undefined fields as a store does. */
+function asStored(position: StoredPosition | undefined): StoredPosition | undefined {
+  return position && JSON.parse(JSON.stringify(position));
 }

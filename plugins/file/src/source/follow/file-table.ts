@@ -14,6 +14,8 @@ import { isNamedAfter, Rotations, sharesStem } from "./rotations.ts";
 const LINGER_MS = 10_000;
 /** How long a possible copy must be unchanged before it counts as a file of its own. */
 const COPY_QUIET_MS = 5000;
+/** How long a file counts as active after a change. */
+const ACTIVE_MS = 60_000;
 
 export interface TableOptions {
   readonly selection: Selection;
@@ -106,6 +108,12 @@ export class FileTable {
     this.folders = new Set([...listing.folders.keys(), ...this.files.map(({ path }) => dirname(path))]);
     if (this.revision !== revision) this.files.sort(byReadingOrder);
     await this.descriptors.update();
+  }
+
+  /** Notes the size of the open files that have changed lately. It is a cheap substitute for `update` in a large table. */
+  async observeActive(): Promise<void> {
+    const active = this.files.filter((file) => file.isOpen && file.quietMs < ACTIVE_MS);
+    await Promise.all(active.map((file) => file.observeDescriptor()));
   }
 
   /**

@@ -7,7 +7,7 @@ import { close, fstat, open } from "../../fs-calls.ts";
 import type { FileReader } from "./file-reader.ts";
 import type { FileFormat } from "./formats.ts";
 import type { FoundFile } from "./listing.ts";
-import { type FilePosition, NOT_STARTED, type Progress } from "./position.ts";
+import { type FilePosition, isSameFilePosition, NOT_STARTED, type Progress } from "./position.ts";
 import { checksumOf, comparisonIntervalMs, countMatches, type StoredBytes } from "./read-bytes.ts";
 import { RegularInput } from "./regular-input.ts";
 
@@ -90,6 +90,9 @@ export class FollowedFile {
   private intactSize: number;
   /** The size at which it was last read to its end. */
   private readSize = 0;
+  private lastPosition: FilePosition | undefined;
+  /** The stats with which `lastPosition` found it complete and compared. Each scan and each move replaces `stats`. */
+  private finishedStats: BigIntStats | undefined;
 
   constructor(position: FilePosition, format: FileFormat, clock: Clock) {
     const { name, path, inode, version, isRotated = false, hasGrown = false, ...progress } = position;
@@ -358,14 +361,21 @@ export class FollowedFile {
     await this.input.close();
   }
 
+  /** Returns the same object while nothing changes, so that a save can skip the file. Do not modify it. */
   toPosition(): FilePosition {
-    const { name, path, inode, acked, shift } = this;
+    const { name, path, inode, acked, shift, stats, lastPosition: last } = this;
+    if (last && stats && stats === this.finishedStats && this.isComplete) return last;
+
+    const isFinished = this.isComplete && !this.needsComparison;
     const position: FilePosition = { name, path, inode: String(inode), ...acked, offset: acked.offset - shift };
-    if (this.isComplete && !this.needsComparison) position.version = versionOf(this.stats!);
+    if (isFinished) position.version = versionOf(stats!);
     else if (acked === this.delivered && !this.hasUnreadBytes) position.version = UNVERIFIED;
     if (this.isRotated) position.isRotated = true;
     if (this.hasGrown) position.hasGrown = true;
-    return position;
+
+    this.finishedStats = isFinished ? stats : undefined;
+    this.lastPosition = last && isSameFilePosition(last, position) ? last : position;
+    return this.lastPosition;
   }
 
   private markChanged(): void {

@@ -222,7 +222,7 @@ export class Follower implements RecordSource {
     if (this.roundRevision !== revision || this.visited.size === 0) {
       // A rotation gets another turn, so that its last lines precede those of the log that has replaced it.
       const isWaiting = (file: FollowedFile): boolean => file.isRotated || !this.visited.has(file);
-      this.round = files.filter((file) => isWaiting(file) && this.isDue(file)).reverse();
+      this.round = files.filter((file) => this.isDue(file) && isWaiting(file)).reverse();
       this.roundRevision = revision;
     }
     return this.round.pop();
@@ -242,8 +242,8 @@ export class Follower implements RecordSource {
   }
 
   private isDue(file: FollowedFile): boolean {
-    if (file.presence === "lost" || this.drained.has(file)) return false;
-    return file.isTouched || this.hasWork(file);
+    // This runs for every file in every round, so the test that most files fail comes first.
+    return (file.isTouched || this.hasWork(file)) && file.presence !== "lost" && !this.drained.has(file);
   }
 
   private hasWork(file: FollowedFile): boolean {

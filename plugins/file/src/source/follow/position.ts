@@ -23,7 +23,7 @@ const progressSchema = z.object({
   skip: count.optional(),
 });
 
-const fileSchema = progressSchema.extend({
+export const fileSchema = progressSchema.extend({
   /** The path under which the file was listed, as messages and metadata give it. */
   name: z.string(),
   /** Where it is now, with links resolved. */
@@ -52,6 +52,22 @@ export const NOT_STARTED: Progress = { offset: 0, records: 0, checksum: EMPTY_PR
 /** Returns `undefined` if the text is not a position. */
 export function parsePosition(text: string): Position | undefined {
   return positionSchema.safeParse(tryParseJson(text)).data;
+}
+
+/** Compares two positions. It is fast for the files that are the same object in both. */
+export function isSamePosition(a: Position, b: Position): boolean {
+  if (a.since !== b.since || a.files.length !== b.files.length) return false;
+  return a.files.every((file, index) => isSameFilePosition(file, b.files[index]));
+}
+
+const PLAIN_FIELDS = fileSchema.keyof().exclude(["checksum"]).options;
+
+export function isSameFilePosition(a: FilePosition | undefined, b: FilePosition | undefined): boolean {
+  if (a === b || !a || !b) return a === b;
+
+  const [x, y] = [a.checksum, b.checksum];
+  const hasSameChecksum = x.length === y.length && x.crc32 === y.crc32 && x.head === y.head;
+  return hasSameChecksum && PLAIN_FIELDS.every((field) => a[field] === b[field]);
 }
 
 /** For a source with one path: the entry of the file that has this path, or had it last. */

@@ -7,19 +7,24 @@ import type { FollowedFile } from "./followed-file.ts";
 
 /** Not every file system reports changes. */
 const POLL_MS = 1000;
+/** A scan looks up every file, so a table with more files than this is scanned less often than at each poll. */
+const FILES_PER_POLL = 1000;
+const MAX_SCAN_INTERVAL_MS = 30_000;
 /** The shortest time between two scans, however many files are created or renamed. */
 const MIN_PAUSE_MS = 50;
-/** Up to `POLL_MS`, the pause after a scan is at least this multiple of its duration, which limits the cost of a busy folder. */
+/** Up to the scan interval, the pause after a scan is at least this multiple of its duration, which limits the cost of a busy folder. */
 const PAUSE_FACTOR = 10;
 const MAX_WATCHED_FOLDERS = 256;
 
 /**
  * Updates a table each second, and when a file of its folders is created, renamed or deleted. It outlives a connection, so
  * that files are opened and stay open while the route waits for its target.
+ *
+ * A large table is updated less often. In between, each poll looks only at its active files, and watch events report the others.
  */
 export class Scanner implements AsyncDisposable {
   readonly table: FileTable;
-  /** Called after each scan, while the table is still locked. */
+  /** Called after each scan or poll, while the table is still locked. */
   onScan: (() => Promise<void>) | undefined;
   /** Incremented whenever there may be something new to read. */
   signals = 0;
@@ -29,9 +34,11 @@ export class Scanner implements AsyncDisposable {
   private readonly onDisposed: () => void;
   private byPath: { readonly revision: number; readonly files: Map<string, FollowedFile> } | undefined;
   private failure: unknown;
-  /** Unset while a scan is running or waits for the lock. */
+  /** Unset while a scan or poll is running or waits for the lock. */
   private next: { readonly at: number; cancel(): void } | undefined;
+  /** Monotonic times between which the next scan starts. An event moves it to the first. */
   private earliestAt = 0;
+  private latestAt = 0;
   private hasMissedEvent = false;
   private isDisposed = false;
 
@@ -52,7 +59,7 @@ export class Scanner implements AsyncDisposable {
     if (this.isDisposed) return;
 
     const { clock, selection } = this.table.options;
-    const pollAt = clock.monotonic() + POLL_MS;
+    const scannedAt = clock.monotonic();
     const startedAt = performance.now();
     this.next?.cancel();
     this.next = undefined;
@@ -65,8 +72,10 @@ export class Scanner implements AsyncDisposable {
       throw isMqbError(error) ? error : notReadable(selection.path, error);
     } finally {
       const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - startedAt));
-      this.earliestAt = clock.monotonic() + Math.min(pauseMs, POLL_MS);
-      this.schedule(this.hasMissedEvent ? 0 : pollAt);
+      const intervalMs = this.scanIntervalMs;
+      this.earliestAt = clock.monotonic() + Math.min(pauseMs, intervalMs);
+      this.latestAt = Math.max(scannedAt + intervalMs, this.earliestAt);
+      this.schedule(intervalMs > POLL_MS ? clock.monotonic() + POLL_MS : this.latestAt);
       this.signal();
     }
   }
@@ -106,16 +115,44 @@ export class Scanner implements AsyncDisposable {
     });
   }
 
-  /** @param at A monotonic time, which is postponed to `earliestAt`. */
-  private schedule(at: number): void {
+  /** A drain has no watch events, and a drop folder must know which files are quiet, so both scan at each poll. */
+  private get scanIntervalMs(): number {
+    const { files, options } = this.table;
+    if (options.isDraining || options.isDropFolder) return POLL_MS;
+    return Math.min(MAX_SCAN_INTERVAL_MS, POLL_MS * Math.max(1, Math.ceil(files.length / FILES_PER_POLL)));
+  }
+
+  private get scanAt(): number {
+    return this.hasMissedEvent ? this.earliestAt : this.latestAt;
+  }
+
+  /** Scans if that is due, and otherwise looks at the active files. The caller must hold the lock. */
+  private async poll(isScanDue: boolean): Promise<void> {
+    if (isScanDue || this.isDisposed) return await this.scan();
+
+    const { clock, selection } = this.table.options;
+    try {
+      await this.table.observeActive();
+      await this.onScan?.();
+    } catch (error) {
+      throw isMqbError(error) ? error : notReadable(selection.path, error);
+    } finally {
+      this.schedule(clock.monotonic() + POLL_MS);
+      this.signal();
+    }
+  }
+
+  /** Schedules a poll at a monotonic time, or the next scan if that is due earlier. */
+  private schedule(pollAt: number): void {
     const { clock } = this.table.options;
-    const dueAt = Math.max(at, this.earliestAt);
+    const isScanDue = this.scanAt <= pollAt;
+    const dueAt = Math.min(pollAt, this.scanAt);
     if (this.isDisposed || (this.next && this.next.at <= dueAt)) return;
 
     this.next?.cancel();
     const cancel = clock.timer(Math.max(0, dueAt - clock.monotonic()), () => {
       this.next = undefined;
-      this.lock(() => this.scan()).catch((error: unknown) => this.fail(error));
+      this.lock(() => this.poll(isScanDue)).catch((error: unknown) => this.fail(error));
     });
     this.next = { at: dueAt, cancel };
   }
@@ -146,7 +183,7 @@ export class Scanner implements AsyncDisposable {
   private onEvent(event: string, folder: string, name: string | null): void {
     if (event === "rename" || name === null) {
       this.hasMissedEvent = true;
-      if (this.next) this.schedule(0);
+      if (this.next) this.schedule(this.next.at);
       return;
     }
 
