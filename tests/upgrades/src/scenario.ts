@@ -50,10 +50,15 @@ export function edit(keys: RegExp, change: (content: string) => string): Raise {
   };
 }
 
-/** Increments the number after each occurrence of a field's name, however the dump has quoted it. */
-export function raiseField(keys: RegExp, field = "mqb_format"): Raise {
+/** Raises the number after each occurrence of a field's name, however the dump has quoted it. */
+export function raiseField(keys: RegExp, field = "mqb_format", by = 1): Raise {
   const version = new RegExp(`(?<=${field}\\D{1,20})\\d+`, "g");
-  return edit(keys, (content) => content.replace(version, (digits) => String(Number(digits) + 1)));
+  return edit(keys, (content) => content.replace(version, (digits) => String(Number(digits) + by)));
+}
+
+/** Adds the marker of the next version to a state file, which is a document or a log. */
+export function raiseStateFile(keys: RegExp): Raise {
+  return edit(keys, (text) => text.replace(/^\{("mqb_format_2":"[^"]*")?/, '{"mqb_format_2":"","mqb_format_3":"",'));
 }
 
 export function raiseByte(keys: RegExp, offset: number): Raise {

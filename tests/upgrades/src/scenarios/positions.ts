@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { utimesSync } from "node:fs";
 import { connectAsync } from "mqtt";
 import type { Installation } from "../installation.ts";
-import { edit, raiseField, type Scenario } from "../scenario.ts";
+import { edit, raiseField, raiseStateFile, type Scenario } from "../scenario.ts";
 import { kafkaUrl, mqttUrl } from "../system.ts";
-import { appendToInput, idsAt, insertOrders, jsonLines, ORDERS, outputIds, RUN, tableIds } from "./parts.ts";
+import { appendToInput, idsAt, idsIn, insertOrders, jsonLines, ORDERS, outputIds, RUN, tableIds } from "./parts.ts";
 
 const checkpointIn = (keys: RegExp) => raiseField(keys, "mqb_checkpoint");
 const fromOrders = { servers: ["postgres"], feed: insertOrders("postgres") } as const;
 const fileToFile = { command: RUN, feed: appendToInput, delivered: outputIds };
+const IDLE_FILES = 150;
 const GROUP = { file: { path: "in.jsonl", format: "raw", mode: "group_subscribe", group_id: "readers" } };
 const OUTPUT = { file: { path: "out.jsonl", format: "raw" } };
 const GROUP_FILE = ".mqb/mqb-route-upgrade_kafka_subscriber/kafka-group.json";
@@ -32,7 +33,7 @@ export const POSITIONS: Record<string, Scenario> = {
   "route-from-file": {
     ...fileToFile,
     route: { from: "in.jsonl", to: "out.jsonl", exit_on_empty: true },
-    formats: { "state file": edit(/position\.json$/, (text) => text.replace("{", '{\n  "mqb_format_2": "",')) },
+    formats: { "state file": raiseStateFile(/position\.json$/) },
     headers: [/position\.json$/],
     maintenance: ["state repair", "checkpoint reset --route $NAME"],
   },
@@ -54,7 +55,25 @@ export const POSITIONS: Record<string, Scenario> = {
       const modified = Math.floor(Date.now() / 1000);
       utimesSync(`${files.path}/${name}`, modified, modified);
     },
-    formats: { checkpoint: checkpointIn(/position\.json$/) },
+    // A position with few files is still written as version 2, so the first unknown version is two ahead.
+    formats: { checkpoint: raiseField(/position\.json$/, "mqb_checkpoint", 2) },
+  },
+  // The folder is not named like an input, because replacing its inodes would break the checksums of a state log. So the
+  // files are recognized by their contents, as after a restore from a backup.
+  "route-from-many-files": {
+    route: { from: "many/", to: "out.jsonl", exit_on_empty: true },
+    command: RUN,
+    feed({ files }, ids) {
+      if (ids.includes(1)) for (let n = 0; n < IDLE_FILES; n++) files.write(`many/${n}.jsonl`, `{"idle":${n}}\n`);
+      files.write("many/active.jsonl", jsonLines(ids), "a");
+    },
+    delivered(installation) {
+      assert.equal(idsIn(installation.files.read("out.jsonl"), "idle").length, IDLE_FILES);
+      return outputIds(installation);
+    },
+    formats: { "state file": raiseStateFile(/position\.json$/) },
+    headers: [/position\.json$/],
+    maintenance: ["state repair", "checkpoint reset --route $NAME"],
   },
   "file-group": {
     ...fileToFile,
@@ -131,7 +150,7 @@ export const POSITIONS: Record<string, Scenario> = {
     record: (installation) => installation.runUntil(RUN, () => outputIds(installation).includes(3), "SIGTERM"),
     resume: (installation) => installation.runUntil(RUN, () => outputIds(installation).includes(6), "SIGTERM"),
     delivered: outputIds,
-    formats: { subscription: edit(/subscription\.json$/, (text) => text.replace("{", '{"mqb_format_2": "",')) },
+    formats: { subscription: raiseStateFile(/subscription\.json$/) },
   },
   // The broker keeps the offsets across the upgrade, under the group that the file names.
   "kafka-subscriber": {

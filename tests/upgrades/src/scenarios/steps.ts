@@ -1,4 +1,5 @@
-import { edit, type Raise, raiseByte, type Scenario, thenRun } from "../scenario.ts";
+import assert from "node:assert/strict";
+import { edit, type Raise, raiseByte, raiseStateFile, type Scenario, thenRun } from "../scenario.ts";
 import type { Servers } from "../servers.ts";
 import { appendToInput, idsIn, outputIds, RUN } from "./parts.ts";
 
@@ -44,6 +45,28 @@ function aggregate(raise: Raise, store?: Store): Scenario {
   };
 }
 
+/** Has so many keys that the store is a log. Each count must continue, not only that of the numbered messages. */
+function aggregateOfManyKeys(): Scenario {
+  const keys = 600;
+  const scenario = aggregate(raiseStateFile(/aggregate-\w+\.json$/));
+  return {
+    ...scenario,
+    feed(installation, ids) {
+      scenario.feed(installation, ids);
+      for (let n = 0; n < keys; n++) installation.files.write("in.jsonl", `{"id":0,"shop":"other ${n}"}\n`, "a");
+    },
+    delivered({ files }) {
+      const lines = files.read("out.jsonl").split("\n");
+      const counts = (shop: string) =>
+        lines.filter((line) => line.includes(`"${shop}`)).flatMap((line) => idsIn(line, "n"));
+      assert.deepEqual(counts("other"), [...Array<number>(keys).fill(1), ...Array<number>(keys).fill(2)]);
+      return counts("a");
+    },
+    headers: [/aggregate-\w+\.json$/],
+    maintenance: ["state repair"],
+  };
+}
+
 const markCollection = edit(/^mongodb/, (text) => text.replace('"documents":[', '$&{"_id":"mqb_format_2"},'));
 
 function markKeys(server: "postgres" | "mariadb"): Raise {
@@ -71,6 +94,7 @@ export const STEPS: Record<string, Scenario> = {
       text.replace("{", '{"mqb_aggregate_upgrade_aggregate_file/mqb_format_2": "",'),
     ),
   ),
+  "aggregate-many-keys": aggregateOfManyKeys(),
   "aggregate-postgres": aggregate(markStates("postgres"), "postgres"),
   "aggregate-mariadb": aggregate(markStates("mariadb"), "mariadb"),
   "aggregate-mongodb": aggregate(markCollection, "mongodb"),
