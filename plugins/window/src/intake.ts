@@ -11,7 +11,7 @@ import { stageConsumer, within } from "@mqb/sdk/unstable";
 import type { Counter } from "./counter.ts";
 
 /** A transaction costs the same for one message of a key as for many, so reads grow beyond the route's `batch_size`. */
-const MAX_READ = 65_536;
+const MAX_READ = 16_384;
 /** Reads grow while they take less time and memory than this, and shrink at four times as much. */
 const READ_MS = 250;
 const READ_BYTES = 8 * 1024 * 1024;

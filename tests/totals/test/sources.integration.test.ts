@@ -55,15 +55,18 @@ it("counts a queue's messages once while the target keeps losing its connection"
   await project.send(queue, all.slice(0, 1000));
   const window = { ...WINDOW, grace: "0s", store: "sqlite:windows.db" };
   await project.configure({ r: { from: queue, steps: [{ window }], to: target.href, dead_letter: "late.jsonl" } });
-  project.serve();
+  const mqb = project.serve();
+  const count = (pattern: RegExp) => (mqb.stdout + mqb.stderr).match(pattern)?.length ?? 0;
   await eventually(async () => (await database.select("SELECT 1 FROM totals")).length > 0, "the first rows");
 
   for (let from = 1000; from < all.length; from += 1000) {
+    const before = count(/retrying/g);
     await proxy.refuse("reset");
-    const { accepted } = proxy;
+    proxy.disconnect();
     await project.send(queue, all.slice(from, from + 1000));
-    await eventually(() => proxy.accepted > accepted, "an attempt to reconnect");
+    await eventually(() => count(/retrying/g) > before, "an outage");
     await proxy.accept();
+    await eventually(() => count(/recovered/g) >= from / 1000, "the recovery");
   }
 
   await expect.poll(async () => linesOf(await database.select("SELECT * FROM totals")), PATIENT).toEqual(groupBy(all));
