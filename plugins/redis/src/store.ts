@@ -34,26 +34,42 @@ const ANY_VERSION = "*";
 const ABSENT = "";
 
 /**
- * ARGV is the caller's time, then the expected version, value and TTL of each key. Returns per key 1 if it was written,
- * otherwise its current value or nil. Expiry follows the caller's clock; the TTL only frees the memory.
+ * ARGV is the caller's time, then the expected version, value and TTL of each key. Expiry follows the caller's clock; the TTL
+ * only frees the memory.
  */
-const COMPARE_AND_SET = `
+const FUNCTIONS = `
+local function read(i)
+  local current = redis.call('GET', KEYS[i])
+  if not current then return false, '${ABSENT}' end
+  local version, expiresAt = string.match(current, '^mqb1:([^:]+):(%d*):')
+  if version and expiresAt ~= '' and tonumber(expiresAt) <= tonumber(ARGV[1]) then return false, '${ABSENT}' end
+  return current, version
+end
+local function matches(i)
+  local expected = ARGV[3 * i - 1]
+  return expected == '${ANY_VERSION}' or expected == select(2, read(i))
+end
+local function write(i)
+  local value, ttl = ARGV[3 * i], ARGV[3 * i + 1]
+  if ttl == '' then redis.call('SET', KEYS[i], value) else redis.call('SET', KEYS[i], value, 'PX', ttl) end
+  return 1
+end`;
+
+/** Returns per key 1 if it was written, otherwise its current value or nil. */
+const COMPARE_AND_SET = `${FUNCTIONS}
 local results = {}
 for i, key in ipairs(KEYS) do
-  local expected, value, ttl = ARGV[3 * i - 1], ARGV[3 * i], ARGV[3 * i + 1]
-  local current, version = false, '${ABSENT}'
-  if expected ~= '${ANY_VERSION}' then current = redis.call('GET', key) end
-  if current then
-    local stored, expiresAt = string.match(current, '^mqb1:([^:]+):(%d*):')
-    if stored and expiresAt ~= '' and tonumber(expiresAt) <= tonumber(ARGV[1]) then current = false else version = stored end
-  end
-  if expected == '${ANY_VERSION}' or expected == version then
-    if ttl == '' then redis.call('SET', key, value) else redis.call('SET', key, value, 'PX', ttl) end
-    results[i] = 1
-  else
-    results[i] = current
-  end
+  if matches(i) then results[i] = write(i) else results[i] = read(i) end
 end
+return results`;
+
+/** The same, but if one version differs it writes nothing and returns all current values. */
+const COMPARE_AND_SET_ALL = `${FUNCTIONS}
+local action, results = write, {}
+for i, key in ipairs(KEYS) do
+  if not matches(i) then action = read break end
+end
+for i, key in ipairs(KEYS) do results[i] = action(i) end
 return results`;
 
 export const store: StoreDefinition = {
@@ -62,6 +78,7 @@ export const store: StoreDefinition = {
   readOnly: true,
   async open(url, context, options) {
     const opened = new RedisStore(parseStoreUrl(url), context, options);
+    opened.hasAtomicWrites = await opened.run(async (client) => !client.hasSlots);
     const eviction = await opened.run(evictionRisk);
     if (eviction) context.log.warn(`${eviction}; ${EVICTION_HINT}`);
     return opened;
@@ -114,6 +131,8 @@ async function evictionRisk(client: Client): Promise<string | undefined> {
  * are unique, because each instance has a random prefix and counts its writes.
  */
 class RedisStore implements StateStore {
+  /** In a cluster, a script cannot write the keys of several slots. */
+  hasAtomicWrites = false;
   private readonly url: RedisUrl;
   private readonly context: StoreContext;
   private readonly prefix: string;
@@ -139,8 +158,9 @@ class RedisStore implements StateStore {
     });
   }
 
-  putMany(writes: readonly StateWrite[]): Promise<WriteResult[]> {
-    return this.inChunks(writes, "write", async (client, chunk) => {
+  putMany(writes: readonly StateWrite[], options?: { readonly atomic?: boolean }): Promise<WriteResult[]> {
+    const script = options?.atomic ? COMPARE_AND_SET_ALL : COMPARE_AND_SET;
+    return this.inChunks(writes, options?.atomic ? "atomic write" : "write", async (client, chunk) => {
       const now = Math.floor(this.context.clock.now());
       const versions = chunk.map(() => this.versionPrefix + (this.writes++).toString(36));
       const args = chunk.flatMap(({ value, expectedVersion, expiresAt }, i) => {
@@ -152,7 +172,7 @@ class RedisStore implements StateStore {
         ];
       });
       const keys = chunk.map(({ key }) => this.prefix + key);
-      const reply = await client.callBuffer("eval", [COMPARE_AND_SET, keys.length, ...keys, now, ...args]);
+      const reply = await client.callBuffer("eval", [script, keys.length, ...keys, now, ...args]);
       return (reply as (1 | Buffer | null)[]).map((result, i): WriteResult => {
         if (result === 1) return { type: "written", version: versions[i]! };
         return result ? { type: "conflict", current: this.decode(chunk[i]!.key, result) } : { type: "conflict" };
@@ -195,18 +215,19 @@ class RedisStore implements StateStore {
 
   private inChunks<T extends string | StateWrite, R>(
     items: readonly T[],
-    access: "read" | "write",
+    access: "read" | "write" | "atomic write",
     command: (client: Client, chunk: T[]) => Promise<R[]>,
   ): Promise<R[]> {
     return this.run(async (client) => {
       // A hash tag would allow longer commands, but put all keys on one shard, and block them while their slot migrates.
-      const size = client.hasSlots ? 1 : KEYS_PER_COMMAND;
+      const limit = client.hasSlots ? 1 : KEYS_PER_COMMAND;
+      const size = access === "atomic write" ? items.length : limit;
       const chunks: T[][] = [];
       for (let i = 0; i < items.length; i += size) chunks.push(items.slice(i, i + size));
 
       const keyOf = ([item]: readonly (string | StateWrite)[]) => (typeof item === "string" ? item : item!.key);
       const replies = await inKeyOrder(client, chunks, keyOf, (chunk) => command(client, chunk));
-      if (access === "write") await client.awaitReplicas?.();
+      if (access !== "read") await client.awaitReplicas?.();
       return replies.flat();
     });
   }

@@ -13,6 +13,7 @@ const SWEEP_MS = 60_000;
 
 /** The base class of stores with one row per entry. Subclasses read and write their table layout. */
 export abstract class TableStore implements StateStore {
+  readonly hasAtomicWrites: boolean = true;
   protected readonly clock: Clock;
   /** The maximum size of a group that needs only one statement. */
   protected readonly maxStatementWrites: number = 0;
@@ -39,10 +40,11 @@ export abstract class TableStore implements StateStore {
     });
   }
 
-  /** Writes in one transaction. A conflict does not roll back the other writes. */
-  putMany(writes: readonly StateWrite[]): Promise<readonly WriteResult[]> {
+  /** Writes in one transaction. A conflict rolls back the other writes only with `atomic`. */
+  putMany(writes: readonly StateWrite[], options?: { readonly atomic?: boolean }): Promise<readonly WriteResult[]> {
     return this.use(async (execute, database) => {
       if (writes.length === 0) return [];
+      if (options?.atomic) return await this.putAtomically(writes, execute, database);
       const groups = this.groups(writes);
       const write = async (executor: Execute): Promise<readonly WriteResult[]> =>
         withCurrent(await this.write(executor, writes, groups), writes, (keys) => this.read(executor, keys));
@@ -84,6 +86,37 @@ export abstract class TableStore implements StateStore {
   /** Deletes expired rows. Called periodically after a write. */
   protected async sweep(_execute: Execute): Promise<void> {}
 
+  private async putAtomically(
+    writes: readonly StateWrite[],
+    execute: Execute,
+    database: SqlDatabase,
+  ): Promise<readonly WriteResult[]> {
+    // The keys are distinct, so the writes can be sorted by their condition, which lets more of them share a statement.
+    const sorted = writes.toSorted((a, b) => conditionRank(a) - conditionRank(b) || (a.key < b.key ? -1 : 1));
+    const groups = this.groups(sorted);
+
+    let hasConflict = false;
+    const write = async (executor: Execute): Promise<readonly WriteResult[]> => {
+      const results = await this.write(executor, sorted, groups);
+      hasConflict = results.some(({ type }) => type === "conflict");
+      if (hasConflict) throw new Error("rolling back after a conflict");
+      return results;
+    };
+    const results = await retryOnConflict(this.clock, () =>
+      database.transaction(write).catch((error: unknown) => {
+        if (!hasConflict) throw error;
+      }),
+    );
+
+    if (!results) {
+      const conflicts = writes.map((): WriteResult => ({ type: "conflict" }));
+      return await withCurrent(conflicts, writes, (keys) => this.read(execute, keys));
+    }
+    const byWrite = new Map(sorted.map((one, i) => [one, results[i]!]));
+    await this.sweepIfDue(execute);
+    return writes.map((one) => byWrite.get(one)!);
+  }
+
   private use<T>(work: (execute: Execute, database: SqlDatabase) => Promise<T>): Promise<T> {
     return this.database.use((database) => work((sql, values) => database.execute(sql, values), database));
   }
@@ -98,6 +131,11 @@ export abstract class TableStore implements StateStore {
       // Expired rows are harmless.
     }
   }
+}
+
+function conditionRank({ expectedVersion }: StateWrite): number {
+  if (typeof expectedVersion === "string") return 0;
+  return expectedVersion === null ? 1 : 2;
 }
 
 /** Deletes rows in key order, so that concurrent deletes do not deadlock. */

@@ -5,6 +5,7 @@ import { errors } from "../errors.ts";
 export class FakeStateStore implements StateStore {
   /** Call counts per method, for asserting that a batch costs one call. */
   readonly calls: { getMany: number; putMany: number; deleteMany: number } = { getMany: 0, putMany: 0, deleteMany: 0 };
+  readonly hasAtomicWrites: boolean = true;
   private readonly entries = new Map<string, StateEntry>();
   private readonly clock: Clock;
   private versions = 0;
@@ -25,9 +26,11 @@ export class FakeStateStore implements StateStore {
     return keys.map((key) => this.live(key));
   }
 
-  async putMany(writes: readonly StateWrite[]): Promise<WriteResult[]> {
+  async putMany(writes: readonly StateWrite[], options?: { readonly atomic?: boolean }): Promise<WriteResult[]> {
     this.calls.putMany++;
     this.check();
+    if (options?.atomic && !writes.every((write) => this.matches(write)))
+      return writes.map(({ key }) => this.conflict(key));
     return writes.map((write) => this.put(write));
   }
 
@@ -43,12 +46,13 @@ export class FakeStateStore implements StateStore {
   view(): StateStore {
     let closed = false;
     const open =
-      <A, R>(method: (argument: A) => Promise<R>) =>
-      async (argument: A): Promise<R> => {
+      <A extends unknown[], R>(method: (...args: A) => Promise<R>) =>
+      async (...args: A): Promise<R> => {
         if (closed) throw errors.STORE_CLOSED({});
-        return method.call(this, argument);
+        return method.apply(this, args);
       };
     return {
+      hasAtomicWrites: this.hasAtomicWrites,
       getMany: open(this.getMany),
       putMany: open(this.putMany),
       deleteMany: open(this.deleteMany),
@@ -58,11 +62,17 @@ export class FakeStateStore implements StateStore {
     };
   }
 
+  private matches({ key, expectedVersion }: StateWrite): boolean {
+    return expectedVersion === undefined || expectedVersion === (this.live(key)?.version ?? null);
+  }
+
+  private conflict(key: string): WriteResult {
+    const current = this.live(key);
+    return current ? { type: "conflict", current } : { type: "conflict" };
+  }
+
   private put(write: StateWrite): WriteResult {
-    const current = this.live(write.key);
-    if (write.expectedVersion !== undefined && write.expectedVersion !== (current?.version ?? null)) {
-      return current ? { type: "conflict", current } : { type: "conflict" };
-    }
+    if (!this.matches(write)) return this.conflict(write.key);
     const version = String(++this.versions);
     const { key, expiresAt } = write;
     const value = Uint8Array.from(write.value);

@@ -4,6 +4,7 @@ import { FakeClock } from "../fakes/clock.ts";
 import { recordingLogger } from "../fakes/logger.ts";
 import { FakeScope } from "../fakes/scope.ts";
 import { type Runner, registerSuite } from "../suite.ts";
+import { atomicWrites } from "./scenarios/atomic-writes.ts";
 import { concurrentWriters } from "./scenarios/concurrent-writers.ts";
 import { expectedVersions } from "./scenarios/expected-versions.ts";
 import { expiry } from "./scenarios/expiry.ts";
@@ -26,6 +27,7 @@ export const storeScenarios: readonly StoreScenario[] = [
   putGetDelete,
   orderWithinCall,
   ...expectedVersions,
+  ...atomicWrites,
   ...expiry,
   ...values,
   arbitraryKeys,
