@@ -29,12 +29,24 @@ export interface AggregatorOptions {
   readonly clock: Clock;
 }
 
+/** The result of each entry for one message, or `undefined` where the entry was skipped. */
+export type MessageResults = readonly ({ readonly json: string; readonly isLate: boolean } | undefined)[];
+
+/** The messages of a batch that were counted before, by index. They change no state. */
+export interface Repeats {
+  /** 1 for a message that gets the current totals. */
+  readonly covered?: Uint8Array | undefined;
+  /** The results that a message got the first time. */
+  readonly earlier?: readonly (MessageResults | undefined)[] | undefined;
+}
+
 /**
  * The results of a batch. Per-entry arrays are indexed by `index * entries + entry`. A message with a reason has
  * changed no state, except with `on_error: skip`.
  */
 export interface BatchResults {
   readonly batch: MessageBatch;
+  readonly repeats: Repeats;
   /** The results as JSON, unordered. */
   readonly results: GrowingBuffer;
   /** The byte range of each result. An end of 0 marks a skipped entry. */
@@ -61,8 +73,8 @@ export class Aggregator {
   private readonly next: unknown[];
   private readonly cached: (CachedState | undefined)[];
   private readonly currentKeys: (string | undefined)[];
-  /** Reused for each batch. */
-  private readonly results = new GrowingBuffer();
+  /** The size of the last batch's results. */
+  private resultBytes = 0;
   private now = 0;
   private reason = "";
 
@@ -90,12 +102,17 @@ export class Aggregator {
   }
 
   /** Pass `keys` if they were already computed. */
-  aggregate(batch: MessageBatch, states: States, keys?: readonly (string | undefined)[]): BatchResults {
+  aggregate(
+    batch: MessageBatch,
+    states: States,
+    repeats: Repeats,
+    keys?: readonly (string | undefined)[],
+  ): BatchResults {
     const size = batch.length * this.entries.length;
-    this.results.length = 0;
     const batchResults: BatchResults = {
       batch,
-      results: this.results,
+      repeats,
+      results: new GrowingBuffer(Math.ceil(this.resultBytes * 1.1)),
       from: new Uint32Array(size),
       to: new Uint32Array(size),
       late: undefined,
@@ -110,10 +127,29 @@ export class Aggregator {
         break;
       }
     }
+    this.resultBytes = batchResults.results.length;
     return batchResults;
   }
 
-  /** Reapplies the messages of one entry whose keys are in `reloadedKeys`, after their states were reloaded. */
+  /** Whether a message has changed its states, now or before. */
+  isCounted({ reasons }: BatchResults, index: number): boolean {
+    return reasons[index] === undefined || this.options.onError === "skip";
+  }
+
+  /** Copies the results of a message out of those of its batch. */
+  resultsOf({ results, from, to, late }: BatchResults, index: number): MessageResults {
+    return this.entries.map((_, e) => {
+      const at = index * this.entries.length + e;
+      return to[at] === 0
+        ? undefined
+        : { json: results.bytes.toString("utf8", from[at], to[at]), isLate: !!late?.[at] };
+    });
+  }
+
+  /**
+   * Reapplies the messages of one entry whose keys are in `reloadedKeys`, after their states were reloaded. A store without
+   * atomic writes has accepted the other keys, so the batch cannot be repeated as a whole.
+   */
   reapply(
     batchResults: BatchResults,
     e: number,
@@ -121,14 +157,14 @@ export class Aggregator {
     states: States,
     keys: readonly (string | undefined)[],
   ): void {
-    const { reader, entries, options } = this;
+    const { reader, entries } = this;
     this.begin(batchResults.batch);
     for (let index = 0; index < batchResults.batch.length; index++) {
       const at = index * entries.length + e;
       const key = keys[at];
       // Skipped and rejected messages changed no state.
       if (key === undefined || !reloadedKeys.has(key) || batchResults.to[at] === 0) continue;
-      if (batchResults.reasons[index] !== undefined && options.onError !== "skip") continue;
+      if (!this.isCounted(batchResults, index) || batchResults.repeats.earlier?.[index]) continue;
       reader.moveTo(index);
       const cached = states.find(e, key);
       if (this.compute(e, cached?.state, batchResults, at)) states.set(e, key, cached, this.next[e]);
@@ -155,6 +191,8 @@ export class Aggregator {
       batchResults.reasons[index] = reader.exceededLimit() ?? "the payload is not a JSON object";
       return;
     }
+    const earlier = batchResults.repeats.earlier?.[index];
+    const isRepeat = earlier !== undefined || batchResults.repeats.covered?.[index] === 1;
     let reason: string | undefined;
     for (let e = 0; e < count; e++) {
       const at = from + e;
@@ -165,20 +203,25 @@ export class Aggregator {
         continue;
       }
       const cached = (this.cached[e] = states.find(e, key));
-      if (!this.compute(e, cached?.state, batchResults, at)) reason ??= this.reason;
+      const result = earlier?.[e];
+      if (result && this.hasValidParents(e)) writeEarlier(result, batchResults, at);
+      else if (!this.compute(e, cached?.state, batchResults, at, isRepeat)) reason ??= this.reason;
     }
     if (reason !== undefined) {
       batchResults.reasons[index] = reason;
       if (options.onError !== "skip") return;
     }
-    if (options.readOnly) return;
+    if (options.readOnly || isRepeat) return;
     for (let e = 0; e < count; e++) {
       if (batchResults.to[from + e]! > 0) states.set(e, this.currentKeys[e]!, this.cached[e], this.next[e]);
     }
   }
 
-  /** Computes `next[e]` and writes the result. Returns false and sets `reason` on failure. */
-  private compute(e: number, before: unknown, batchResults: BatchResults, at: number): boolean {
+  /**
+   * Computes `next[e]` and writes the result. Returns false and sets `reason` on failure.
+   * @param isRepeat `before` includes the message. It is still computed, so that an invalid message is rejected again.
+   */
+  private compute(e: number, before: unknown, batchResults: BatchResults, at: number, isRepeat = false): boolean {
     const { reducer, previous } = this.entries[e]!;
     const { reader, now } = this;
     const { results } = batchResults;
@@ -196,10 +239,11 @@ export class Aggregator {
     if (after !== undefined) {
       this.next[e] = after;
       if (newKey) results.text("null");
-      if (newKey || reducer.writeResult(reader, previous ? before : after, previous ? time : undefined, results)) {
+      const shown = previous || (isRepeat && before !== undefined) ? before : after;
+      if (newKey || reducer.writeResult(reader, shown, previous ? time : undefined, results)) {
         batchResults.from[at] = start;
         batchResults.to[at] = results.length;
-        if (reducer.late) (batchResults.late ??= new Uint8Array(batchResults.to.length))[at] = 1;
+        if (reducer.late && !isRepeat) (batchResults.late ??= new Uint8Array(batchResults.to.length))[at] = 1;
         return true;
       }
     }
@@ -227,4 +271,16 @@ export class Aggregator {
     if (key.length <= MAX_KEY_LENGTH) return key;
     return `#${createHash("sha256").update(key).digest("base64url")}`;
   }
+}
+
+function writeEarlier(
+  { json, isLate }: NonNullable<MessageResults[number]>,
+  batchResults: BatchResults,
+  at: number,
+): void {
+  const { results, from, to } = batchResults;
+  from[at] = results.length;
+  results.text(json);
+  to[at] = results.length;
+  if (isLate) (batchResults.late ??= new Uint8Array(to.length))[at] = 1;
 }

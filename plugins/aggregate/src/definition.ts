@@ -5,12 +5,13 @@ import {
   type Diagnostic,
   defineMiddleware,
   diagnosticOf,
-  inputStage,
+  type InputCapabilities,
   type MqbError,
   type OpenContext,
-  outputStage,
   sessionKey,
+  type StateStore,
   StoredFormat,
+  storeScheme,
 } from "@mqb/sdk";
 import type { StepRequest } from "@mqb/sdk/commands";
 import { withComputedFields } from "@mqb/sdk/tables";
@@ -18,23 +19,30 @@ import { declareFieldUses, expressionsOf } from "@mqb/sdk/unstable";
 import { isLocalStore } from "@mqb/state";
 import { Aggregator } from "./aggregator.ts";
 import { type AggregateSettings, aggregateSchema } from "./config.ts";
+import { Counter } from "./counter.ts";
 import { compileEntries } from "./entries.ts";
 import { invalidConfig } from "./errors.ts";
 import { leaseKey } from "./key.ts";
 import { acquireWriterLease } from "./modes/lease.ts";
-import type { Mode } from "./modes/mode.ts";
-import { InMemoryMode } from "./modes/mode.ts";
+import { InMemoryMode, type Memory } from "./modes/mode.ts";
 import { SharedMode } from "./modes/shared.ts";
 import { WriteBehindMode } from "./modes/write-behind.ts";
+import { Positions } from "./positions.ts";
+import { Redeliveries } from "./redeliveries.ts";
 import { ResultWriter } from "./result.ts";
-import { AggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
+import { aggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
 import { StateCache } from "./states.ts";
 
 /** Covers the states and the writer's lease. */
 const FORMAT = new StoredFormat(1);
 
 const MAX_KEYS = 1_000_000;
-const CACHES = sessionKey<readonly StateCache[]>("states");
+const MEMORY = sessionKey<Memory>("states");
+const REDELIVERIES = sessionKey<Redeliveries>("redeliveries");
+const WARNED_NOT_ATOMIC = sessionKey("not atomic");
+
+/** The stores with `hasAtomicWrites`. The route's guarantee is derived before any store is open. */
+const ATOMIC_STORES = /^(file|memory|sqlite|postgres(ql)?|mysql|mariadb|rediss?(\+sentinel)?)$/;
 
 export const aggregate = defineMiddleware({
   description: "Keeps a running state per key (sums, counts, averages) and writes it into each message",
@@ -51,21 +59,25 @@ export const aggregate = defineMiddleware({
       : { reason: "counts each change of a row as another row", remedy: "aggregate in the target instead" },
     hazard: readOnly
       ? undefined
-      : { reason: "counts a replayed message again", remedy: "aggregate in the target instead" },
+      : {
+          reason: "counts a replayed message again after a crash",
+          remedy: "read from Kafka, JetStream or a cursor, and keep the totals in a file, SQL or Redis store",
+        },
+    storesPositions: !readOnly && ATOMIC_STORES.test(storeScheme(settings.store ?? "") ?? "file"),
   }),
   describe: (table, settings) => withComputedFields(table, resultFields(settings)),
-  input: inputStage(async (settings: AggregateSettings, context) => {
+  input: async (inner, settings: AggregateSettings, context) => {
     const skips = settings.on_error === "skip";
     const onError = settings.on_error === "skip" ? undefined : (settings.on_error ?? undefined);
     const continues = skips || context.hasDeadLetter || requeuesInvalid(onError, context);
     const { accounting } = context;
     const stops = !continues && !accounting.requests?.responds && accounting.stopsAtInvalid(onError);
-    return new AggregateInput(await open(settings, context, stops), onError, context);
-  }),
-  output: outputStage(async (settings: AggregateSettings, context) => {
+    return aggregateInput(inner, await open(settings, context, stops, context.below), onError, context);
+  },
+  output: async (inner, settings: AggregateSettings, context) => {
     const stops = context.stopsAtFailure && settings.on_error !== "skip";
-    return aggregateOutput(await open(settings, context, stops), context);
-  }),
+    return await aggregateOutput(inner, await open(settings, context, stops), context);
+  },
   check,
   commands: {
     copy: copyDefaults,
@@ -86,7 +98,13 @@ function copyDefaults(written: unknown, { state }: StepRequest): unknown {
   return path === undefined ? { consistency: "single_writer", ...options } : { ...options, store: `file:${path}.json` };
 }
 
-async function open(settings: AggregateSettings, context: OpenContext, stopsAtInvalid = false): Promise<Mode> {
+/** @param source On an input, its capabilities. */
+async function open(
+  settings: AggregateSettings,
+  context: OpenContext,
+  stopsAtInvalid = false,
+  source?: InputCapabilities,
+): Promise<Counter> {
   const { store, consistency, on_error, read_only, max_keys } = settings;
   const [onError, readOnly] = [on_error ?? "drop", read_only ?? false];
   // Without a store, an evicted total would restart from zero.
@@ -106,27 +124,51 @@ async function open(settings: AggregateSettings, context: OpenContext, stopsAtIn
     clock: context.clock,
   });
   const writer = new ResultWriter(entries, onError);
-  if (store == null) return new InMemoryMode(aggregator, writer, getCaches(context, entries.length, max), context.log);
+  const redeliveries = readOnly
+    ? undefined
+    : context.session.ensure(REDELIVERIES, () => new Redeliveries(aggregator, context, source));
+  if (store == null) {
+    const mode = new InMemoryMode(aggregator, writer, getMemory(context, entries.length, max), context.log);
+    return new Counter({ mode, positions: new Positions(settings, context), redeliveries });
+  }
+
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
   const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
   try {
     await FORMAT.checkEntries(`the aggregate store of route ${context.route}`, opened, prefix);
+    checkAtomicWrites(opened, context);
+    const parts = {
+      positions: new Positions(settings, context, { store: opened, prefix }),
+      redeliveries,
+      store: opened,
+    };
     if (consistency !== "single_writer" || readOnly || context.readOnly)
-      return new SharedMode(aggregator, writer, opened, prefix, readOnly);
+      return new Counter({ ...parts, mode: new SharedMode(aggregator, writer, opened, prefix) });
 
     const keys = entries.map(({ into }) => leaseKey(prefix, into));
     const lease = await acquireWriterLease(opened, keys, context);
-    return new WriteBehindMode(aggregator, writer, opened, lease, prefix, max);
+    return new Counter({ ...parts, lease, mode: new WriteBehindMode(aggregator, writer, opened, lease, prefix, max) });
   } catch (error) {
     await opened.close();
     throw error;
   }
 }
 
+/** Reports a store that turns out unable to keep the route's guarantee, such as a Redis cluster. */
+function checkAtomicWrites(store: StateStore, { acks, path, readOnly, tables, session, log }: OpenContext): void {
+  if (store.hasAtomicWrites || readOnly || !acks.positionLink?.steps?.has(path)) return;
+
+  const problem = "aggregate.store has no atomic writes, so unacknowledged messages are counted again after a crash";
+  const hint = "use a SQL database, or Redis without a cluster";
+  if (tables.requiredDelivery === "effectively_once") throw invalidConfig(problem, { hint });
+  if (session.first(WARNED_NOT_ATOMIC)) log.warn(`${problem}; ${hint}`);
+}
+
 /** The in-memory states, which survive reconnects. */
-function getCaches({ session }: OpenContext, count: number, max: number): readonly StateCache[] {
-  return session.ensure(CACHES, () => Array.from({ length: count }, () => new StateCache(max)));
+function getMemory({ session }: OpenContext, count: number, max: number): Memory {
+  const caches = (): StateCache[] => Array.from({ length: count }, () => new StateCache(max));
+  return session.ensure(MEMORY, () => ({ caches: caches(), positions: new Map() }));
 }
 
 /** Validates without opening the store. */

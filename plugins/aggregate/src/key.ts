@@ -77,6 +77,11 @@ export function leaseKey(prefix: string, into: string): string {
   return toStoreKey(prefix, "", `writer:${into}`);
 }
 
+/** The key of a partition's positions. Like that of a lease, it cannot collide with a state. */
+export function positionKey(prefix: string, step: string, partition: string): string {
+  return toStoreKey(prefix, "", `position:${step}:${partition}`);
+}
+
 /** The store key of a state. A key that is too long is hashed. */
 export function toStoreKey(prefix: string, into: string, key: string): string {
   const stored = `${prefix}${into}:${key}`;

@@ -1,5 +1,6 @@
 import {
   ACK,
+  type Consumer,
   type Disposition,
   EMPTY_BATCH,
   type EndpointStatus,
@@ -12,17 +13,23 @@ import {
   type MiddlewareContext,
   nack,
   type OpenContext,
+  once,
   orAborted,
   type Outcome,
+  type OutputCapabilities,
+  outputStage,
+  type Publisher,
   type Rejection,
   sleep,
   type Stage,
   type StageCall,
   type StageResult,
+  wrapPublisher,
 } from "@mqb/sdk";
-import { asError, backoffDelay, type OnError, settleNacked } from "@mqb/sdk/unstable";
+import { asError, backoffDelay, type OnError, settleNacked, stageConsumer } from "@mqb/sdk/unstable";
+import type { CountedBatch, Counter } from "./counter.ts";
 import { errors } from "./errors.ts";
-import type { AggregatedBatch, Mode } from "./modes/mode.ts";
+import type { Receipt } from "./redeliveries.ts";
 import type { Result } from "./result.ts";
 
 type InputContext = MiddlewareContext<InputCapabilities>;
@@ -44,15 +51,64 @@ export function requeuesInvalid(onError: OnError | undefined, { below, hasDeadLe
   return onError === "fail" && below.redelivery !== "none" && !below.bounded && !below.listener;
 }
 
+export function aggregateInput(
+  inner: Consumer,
+  counter: Counter,
+  onError: OnError | undefined,
+  context: InputContext,
+): Consumer {
+  const stage = new AggregateInput(counter, onError, context);
+  const consumer = stageConsumer(inner, stage, context);
+  return {
+    ...consumer,
+    async receive(max, signal) {
+      const delivery = await consumer.receive(max, signal);
+      const receipt = stage.receipts.get(delivery.batch);
+      if (!receipt) return delivery;
+
+      const commitFailed = (error: unknown): never => {
+        receipt.commitFailed();
+        throw error;
+      };
+      return { ...delivery, commit: (dispositions) => delivery.commit(dispositions).catch(commitFailed) };
+    },
+    // A source knows its final position only when it has closed.
+    close: once(() => consumer.close().finally(() => counter.close())),
+  };
+}
+
+export async function aggregateOutput(
+  inner: Publisher,
+  counter: Counter,
+  context: MiddlewareContext<OutputCapabilities>,
+): Promise<Publisher> {
+  const publisher = await outputStage(() => sendingStage(counter, context))(inner, undefined, context);
+  return wrapPublisher(publisher, {
+    // The stage does not see the retry of a failed message, because its result is kept for it.
+    async send(batch, signal) {
+      let hasFailed = (_index: number): boolean => true;
+      try {
+        const outcomes = await publisher.send(batch, signal);
+        hasFailed = (index) => outcomes !== undefined && mayBeRepeated(outcomes[index]!);
+        return outcomes;
+      } finally {
+        counter.redeliveries?.sent(batch, hasFailed);
+      }
+    },
+  });
+}
+
 /**
  * Aggregates received messages, and acks them once their states are stored.
  *
  * It backs off before each read while `attemptsWithoutProgress` is positive. Reads are numbered, and a nack or an ack changes
  * that count only if its read began after the last counted nack, so deliveries that were in flight together are one attempt.
  */
-export class AggregateInput implements Stage {
+class AggregateInput implements Stage {
   readonly uninterruptible = true;
-  private readonly mode: Mode;
+  /** By the batch that the route gets. */
+  readonly receipts = new WeakMap<MessageBatch, Receipt>();
+  private readonly counter: Counter;
   private readonly onError: OnError | undefined;
   private readonly context: InputContext;
   private readonly reporter: Reporter;
@@ -63,8 +119,8 @@ export class AggregateInput implements Stage {
   /** The cause of the last nack. */
   private lastError = "";
 
-  constructor(mode: Mode, onError: OnError | undefined, context: InputContext) {
-    this.mode = mode;
+  constructor(counter: Counter, onError: OnError | undefined, context: InputContext) {
+    this.counter = counter;
     this.onError = onError;
     this.context = context;
     this.reporter = new Reporter(context.log);
@@ -76,19 +132,31 @@ export class AggregateInput implements Stage {
 
   async process(batch: MessageBatch): Promise<StageResult> {
     const read = this.reads - 1;
-    let aggregated: AggregatedBatch;
+    let aggregated: CountedBatch;
     try {
-      aggregated = await this.mode.run(batch);
+      aggregated = await this.counter.run(batch);
     } catch (error) {
       return await this.nackAll(batch, read, asError(error));
     }
     this.reporter.report(aggregated);
-    const { rejected, stored } = aggregated;
+    const { rejected, stored, receipt } = aggregated;
+    if (receipt) this.receipts.set(aggregated.batch, receipt);
     const requeues = rejected.length > 0 && requeuesInvalid(this.onError, this.context);
     if (requeues) {
       this.context.accounting.settle("nacked", rejected.length);
       this.reporter.requeued(aggregated);
     }
+    const finish = async (dispositions: readonly Disposition[] | undefined) => {
+      try {
+        if (stored) await stored;
+      } catch (error) {
+        this.reporter.failed(asError(error), batch.length, this.recordNoProgress(read, asError(error).message));
+        return new Array<Disposition>(batch.length).fill(nack(error));
+      }
+      if (requeues) return this.requeue(rejected, dispositions ?? new Array(batch.length).fill(ACK), read);
+      if (read >= this.readsAtNack) this.attemptsWithoutProgress = 0;
+      return dispositions;
+    };
     return {
       batch: aggregated.batch,
       origins: aggregated.kept,
@@ -101,27 +169,22 @@ export class AggregateInput implements Stage {
           // `onCommit` reports the failure and nacks the batch.
           return dispositions.map(() => undefined);
         }
+        receipt?.acknowledge((index) => dispositions[index] !== undefined);
         const finished = dispositions.slice();
         if (requeues) for (const { index } of rejected) finished[index] = undefined;
         return finished;
       },
       onCommit: async (dispositions) => {
-        try {
-          if (stored) await stored;
-        } catch (error) {
-          this.reporter.failed(asError(error), batch.length, this.recordNoProgress(read, asError(error).message));
-          return new Array<Disposition>(batch.length).fill(nack(error));
-        }
-        if (requeues) return this.requeue(rejected, dispositions ?? new Array(batch.length).fill(ACK), read);
-        if (read >= this.readsAtNack) this.attemptsWithoutProgress = 0;
-        return dispositions;
+        const final = await finish(dispositions);
+        receipt?.settle(final && ((index) => final[index]!.type === "nack"));
+        return final;
       },
     };
   }
 
   /** A commit may be waiting for the write in progress. */
   beforeClose(): Promise<void> {
-    return this.mode.close();
+    return this.counter.finish();
   }
 
   status(inner: EndpointStatus): EndpointStatus {
@@ -182,21 +245,21 @@ export class AggregateInput implements Stage {
  * Aggregates messages before they are sent, and reports their outcomes once their states are stored. Those that cannot be
  * aggregated fail permanently, so that a `dlq` receives them.
  */
-export function aggregateOutput(mode: Mode, { log }: OpenContext): Stage {
+function sendingStage(counter: Counter, { log }: OpenContext): Stage {
   const reporter = new Reporter(log);
   return {
     async process(batch, { signal }) {
       const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
-      let aggregated: AggregatedBatch;
+      let aggregated: CountedBatch;
       try {
-        aggregated = await orAborted(mode.run(batch), signal);
+        aggregated = await orAborted(counter.run(batch, signal), signal);
       } catch (error) {
         // Retrying does not fix an unreadable state.
         if (signal.aborted || kindOf(error, "permanent") !== "retryable") throw error;
         return { ...NO_MESSAGES, onSent: () => allFailed(error) };
       }
       reporter.report(aggregated);
-      const { stored } = aggregated;
+      const { stored, receipt } = aggregated;
       return {
         batch: aggregated.batch,
         origins: aggregated.kept,
@@ -204,8 +267,10 @@ export function aggregateOutput(mode: Mode, { log }: OpenContext): Stage {
         async onSent(outcomes, sending) {
           try {
             if (stored) await orAborted(stored, sending);
+            receipt?.settle(outcomes && ((index) => mayBeRepeated(outcomes[index]!)));
             return outcomes;
           } catch (error) {
+            receipt?.settle(() => true);
             if (sending.aborted) throw error;
             reporter.failed(asError(error), batch.length);
             return allFailed(error);
@@ -213,8 +278,14 @@ export function aggregateOutput(mode: Mode, { log }: OpenContext): Stage {
         },
       };
     },
-    beforeClose: () => mode.close(),
+    beforeClose: () => counter.finish(),
+    close: () => counter.close(),
   };
+}
+
+/** An invalid message is not sent again. */
+function mayBeRepeated(outcome: Outcome): boolean {
+  return outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "permanent";
 }
 
 function rejectionsOf({ rejected }: Result, onError?: OnError): Rejection[] {

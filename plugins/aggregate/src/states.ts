@@ -29,11 +29,19 @@ export interface States {
   set(entry: number, key: string, cached: CachedState | undefined, state: unknown): void;
 }
 
+/** A changed state. `entry` is -1 for the positions of a partition, whose state is their text. */
+export interface Change {
+  readonly entry: number;
+  readonly cached: CachedState;
+}
+
+export const POSITIONS = -1;
+
 /** The entries of an aggregate, as far as the store is concerned. */
 type StoredEntries = readonly { readonly into: string; readonly reducer: Reducer }[];
 
 /**
- * Loads the states of a batch's keys, by entry, except those that `caches` hold.
+ * Loads the states of a batch's keys, by entry, except those that `caches` hold. It fills `positions` in the same call.
  * @throws `STORE`, or `STATE` if a state cannot be parsed.
  */
 export async function loadStates(
@@ -41,6 +49,7 @@ export async function loadStates(
   prefix: string,
   entries: StoredEntries,
   keys: readonly (string | undefined)[],
+  positions: readonly CachedState[],
   caches?: readonly StateCache[],
 ): Promise<Map<string, CachedState>[]> {
   const loaded = entries.map(() => new Map<string, CachedState>());
@@ -50,7 +59,11 @@ export async function loadStates(
     if (key === undefined || caches?.[e]?.find(key) || loaded[e]!.has(key)) continue;
     loaded[e]!.set(key, createCachedState(toStoreKey(prefix, entries[e]!.into, key), undefined));
   }
-  const targets = loaded.flatMap((states, entry) => Array.from(states.values(), (cached) => ({ entry, cached })));
+  // A store may read in several statements. The positions come first, so that the totals include what they cover.
+  const targets: Change[] = [
+    ...positions.map((cached) => ({ entry: POSITIONS, cached })),
+    ...loaded.flatMap((states, entry) => Array.from(states.values(), (cached) => ({ entry, cached }))),
+  ];
   if (targets.length === 0) return loaded;
   const values = await store.getMany(targets.map(({ cached }) => cached.storeKey)).catch((cause: unknown) => {
     rethrowFormatError(cause);
@@ -59,24 +72,25 @@ export async function loadStates(
   for (const [i, { entry, cached }] of targets.entries()) {
     const stored = values[i];
     if (!stored) continue;
-    cached.state = entries[entry]!.reducer.load(stored.value);
+    cached.state =
+      entry === POSITIONS ? Buffer.from(stored.value).toString() : entries[entry]!.reducer.load(stored.value);
     cached.version = stored.version;
   }
   return loaded;
 }
 
-/** Writes each state if its stored version is unchanged. Rejects with `STORE`. */
+/** Writes each state if its stored version is unchanged, and if the store can, all of them or none. Rejects with `STORE`. */
 export function saveStates(
   store: StateStore,
   entries: StoredEntries,
-  changed: readonly { readonly entry: number; readonly cached: CachedState }[],
+  changed: readonly Change[],
 ): Promise<readonly WriteResult[]> {
   const writes = changed.map(({ entry, cached }) => ({
     key: cached.storeKey,
-    value: Buffer.from(entries[entry]!.reducer.save(cached.state)),
+    value: Buffer.from(entry === POSITIONS ? (cached.state as string) : entries[entry]!.reducer.save(cached.state)),
     expectedVersion: cached.version,
   }));
-  return store.putMany(writes).catch((cause: unknown) => {
+  return store.putMany(writes, { atomic: store.hasAtomicWrites === true }).catch((cause: unknown) => {
     rethrowFormatError(cause);
     throw errors.STORE({ action: "written to" }, { cause });
   });

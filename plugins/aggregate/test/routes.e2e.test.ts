@@ -106,10 +106,10 @@ describe("aggregate with retry", () => {
     });
   });
 
-  it("listed after it aggregates again on each attempt, and the last number is the stored one", async () => {
+  it("listed after it gets the same message again, and does not count it again", async () => {
     expect(await counts([aggregate, { retry: { initial_interval_ms: 1 } }])).toEqual({
-      actual: ["3", "4", "5"],
-      stored: "[5.0]",
+      actual: ["1", "2", "3"],
+      stored: "[3.0]",
     });
   });
 });

@@ -64,7 +64,7 @@ describe("shared states", () => {
     expect(new Set(actual).size).toBe(80);
   });
 
-  it("that others have changed are recomputed, and only those", async () => {
+  it("that others have changed are recomputed, and only those, in a store without atomic writes", async () => {
     const context = contextWith();
     const store = contended(storeOf(context), "mqb_aggregate_test/a:1", 3);
     const { publisher, sink } = await openOutput(config, { ...context, openStore: async () => store });

@@ -1,10 +1,12 @@
-import type { Logger, MessageBatch } from "@mqb/sdk";
-import type { Aggregator } from "../aggregator.ts";
+import { type Logger, type MessageBatch, Mutex } from "@mqb/sdk";
+import type { Aggregator, BatchResults, Repeats } from "../aggregator.ts";
+import type { BatchPositions } from "../positions.ts";
 import type { Result, ResultWriter } from "../result.ts";
 import { type CachedState, createCachedState, type StateCache, type States } from "../states.ts";
 
 /** An aggregated batch. */
 export interface AggregatedBatch extends Result {
+  readonly results: BatchResults;
   /** Settles when the batch's states are stored. Undefined if they already are. */
   readonly stored?: Promise<void> | undefined;
 }
@@ -12,9 +14,16 @@ export interface AggregatedBatch extends Result {
 /** Where states are kept between batches, and when they are stored. */
 export interface Mode {
   /** Aggregates a batch. Rejects with a retryable error if the store fails; no message may be delivered then. */
-  run(batch: MessageBatch): Promise<AggregatedBatch>;
-  /** Waits for a write in progress. Idempotent. */
+  run(batch: MessageBatch, positions: BatchPositions, earlier: Repeats["earlier"]): Promise<AggregatedBatch>;
+  /** Waits for a write in progress, and leaves the store open. Idempotent. */
   close(): Promise<void>;
+}
+
+/** What `InMemoryMode` keeps through a reconnect of the route. */
+export interface Memory {
+  readonly caches: readonly StateCache[];
+  /** By the key of their partition. */
+  readonly positions: Map<string, CachedState>;
 }
 
 /** States that exist only in this process. */
@@ -22,21 +31,30 @@ export class InMemoryMode implements Mode, States {
   private readonly aggregator: Aggregator;
   private readonly writer: ResultWriter;
   private readonly caches: readonly StateCache[];
+  private readonly positions: Memory["positions"];
   private readonly log: Logger;
+  private readonly mutex = new Mutex();
   private warned = false;
 
-  /** `caches` outlive a reconnect of the route. */
-  constructor(aggregator: Aggregator, writer: ResultWriter, caches: readonly StateCache[], log: Logger) {
+  constructor(aggregator: Aggregator, writer: ResultWriter, { caches, positions }: Memory, log: Logger) {
     this.aggregator = aggregator;
     this.writer = writer;
     this.caches = caches;
+    this.positions = positions;
     this.log = log;
   }
 
-  async run(batch: MessageBatch): Promise<AggregatedBatch> {
-    const aggregated = this.writer.run(this.aggregator.aggregate(batch, this));
-    for (const table of this.caches) if (table.shrink() > 0) this.warn();
-    return aggregated;
+  run(batch: MessageBatch, positions: BatchPositions, earlier: Repeats["earlier"]): Promise<AggregatedBatch> {
+    return this.mutex.run(async () => {
+      const { aggregator } = this;
+      const partitions = positions.keys.map((key) => this.positions.get(key) ?? createCachedState(key, undefined));
+      const { covered, advance } = await positions.check(partitions);
+      const results = aggregator.aggregate(batch, this, { covered, earlier });
+      for (const cached of advance((index) => aggregator.isCounted(results, index)))
+        this.positions.set(cached.storeKey, cached);
+      for (const table of this.caches) if (table.shrink() > 0) this.warn();
+      return { ...this.writer.run(results), results };
+    });
   }
 
   find(entry: number, key: string): CachedState | undefined {
@@ -49,7 +67,9 @@ export class InMemoryMode implements Mode, States {
     else this.caches[entry]!.add(key, createCachedState("", state));
   }
 
-  async close(): Promise<void> {}
+  close(): Promise<void> {
+    return this.mutex.run(async () => {});
+  }
 
   private warn(): void {
     if (this.warned) return;

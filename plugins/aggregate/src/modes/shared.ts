@@ -1,8 +1,17 @@
 import { type MessageBatch, Mutex, type StateStore } from "@mqb/sdk";
-import type { Aggregator, BatchResults } from "../aggregator.ts";
+import type { Aggregator, BatchResults, Repeats } from "../aggregator.ts";
 import { errors } from "../errors.ts";
+import type { BatchPositions } from "../positions.ts";
 import type { ResultWriter } from "../result.ts";
-import { type CachedState, loadStates, type States, saveStates } from "../states.ts";
+import {
+  type CachedState,
+  type Change,
+  createCachedState,
+  loadStates,
+  POSITIONS,
+  type States,
+  saveStates,
+} from "../states.ts";
 import type { AggregatedBatch, Mode } from "./mode.ts";
 
 /** Maximum attempts when other writers change the same states. */
@@ -14,35 +23,54 @@ export class SharedMode implements Mode {
   private readonly writer: ResultWriter;
   private readonly store: StateStore;
   private readonly prefix: string;
-  private readonly readOnly: boolean;
   private readonly mutex = new Mutex();
 
-  /** With `readOnly`, nothing is written and each message sees the stored state. */
-  constructor(aggregator: Aggregator, writer: ResultWriter, store: StateStore, prefix: string, readOnly: boolean) {
+  constructor(aggregator: Aggregator, writer: ResultWriter, store: StateStore, prefix: string) {
     this.aggregator = aggregator;
     this.writer = writer;
     this.store = store;
     this.prefix = prefix;
-    this.readOnly = readOnly;
   }
 
   /** Batches run one at a time, because concurrent ones would conflict. */
-  run(batch: MessageBatch): Promise<AggregatedBatch> {
+  run(batch: MessageBatch, positions: BatchPositions, earlier: Repeats["earlier"]): Promise<AggregatedBatch> {
     return this.mutex.run(async () => {
       const { aggregator, store } = this;
       const keys = aggregator.keys(batch);
-      const states = new BatchStates(await loadStates(store, this.prefix, aggregator.entries, keys));
-      const batchResults = aggregator.aggregate(batch, states, keys);
-      if (!this.readOnly) await this.write(batchResults, states, keys);
-      return this.writer.run(batchResults);
+      for (let times = 1; ; times++) {
+        const partitions = positions.keys.map((key) => createCachedState(key, undefined));
+        const states = new BatchStates(await loadStates(store, this.prefix, aggregator.entries, keys, partitions));
+        const { covered, advance } = await positions.check(partitions);
+        const results = aggregator.aggregate(batch, states, { covered, earlier }, keys);
+
+        let conflicts = 0;
+        if (store.hasAtomicWrites)
+          conflicts = await this.writeAll(
+            states,
+            advance((index) => aggregator.isCounted(results, index)),
+          );
+        else await this.writeEach(results, states, keys);
+
+        if (conflicts === 0) return { ...this.writer.run(results), results };
+        if (times === MAX_ATTEMPTS) throw errors.CONTENDED({ keys: conflicts, times });
+      }
     });
   }
 
-  async close(): Promise<void> {
-    await this.mutex.run(() => this.store.close());
+  close(): Promise<void> {
+    return this.mutex.run(async () => {});
   }
 
-  private async write(
+  /** Writes the changed states and positions, or none of them. Returns the number that were not written. */
+  private async writeAll(states: BatchStates, partitions: readonly CachedState[]): Promise<number> {
+    const changed = [...partitions.map((cached) => ({ entry: POSITIONS, cached })), ...states.takeChanged()];
+    if (changed.length === 0) return 0;
+    const results = await saveStates(this.store, this.aggregator.entries, changed);
+    return results.filter(({ type }) => type === "conflict").length;
+  }
+
+  /** For a store without atomic writes: writes what it can, and computes the states that had a conflict again. */
+  private async writeEach(
     batchResults: BatchResults,
     states: BatchStates,
     keys: readonly (string | undefined)[],
@@ -73,10 +101,8 @@ export class SharedMode implements Mode {
   }
 }
 
-interface Changed {
-  readonly entry: number;
+interface Changed extends Change {
   readonly key: string;
-  readonly cached: CachedState;
 }
 
 /** The states of the keys of one batch. */

@@ -1,8 +1,17 @@
 import { errors as commonErrors, type MessageBatch, Mutex, type StateStore } from "@mqb/sdk";
-import type { Aggregator } from "../aggregator.ts";
+import type { Aggregator, Repeats } from "../aggregator.ts";
 import { errors } from "../errors.ts";
+import type { BatchPositions, CheckedPositions } from "../positions.ts";
 import type { ResultWriter } from "../result.ts";
-import { type CachedState, loadStates, StateCache, type States, saveStates } from "../states.ts";
+import {
+  type CachedState,
+  createCachedState,
+  loadStates,
+  POSITIONS,
+  StateCache,
+  type States,
+  saveStates,
+} from "../states.ts";
 import type { WriterLease } from "./lease.ts";
 import type { AggregatedBatch, Mode } from "./mode.ts";
 
@@ -20,17 +29,20 @@ export class WriteBehindMode implements Mode, States {
   private readonly prefix: string;
   private readonly lease: WriterLease;
   private readonly caches: readonly StateCache[];
+  /** The positions of each partition, by store key. They are cached and written like states. */
+  private readonly positions = new Map<string, CachedState>();
   private readonly mutex = new Mutex();
   /** States changed since the last write began, with their entry index. */
   private changed = new Map<CachedState, number>();
   /** Settled by the next write. */
   private nextWrite: Deferred | undefined;
+  /** Settled by the write in progress. */
+  private currentWrite: Deferred | undefined;
   private writing: Promise<void> | undefined;
   /** Incremented when the cached states are discarded. */
   private generation = 0;
   private closed = false;
 
-  /** Closing releases `lease` and closes the store. */
   constructor(
     aggregator: Aggregator,
     writer: ResultWriter,
@@ -47,21 +59,25 @@ export class WriteBehindMode implements Mode, States {
     this.caches = aggregator.entries.map(() => new StateCache(maxKeys));
   }
 
-  run(batch: MessageBatch): Promise<AggregatedBatch> {
+  run(batch: MessageBatch, positions: BatchPositions, earlier: Repeats["earlier"]): Promise<AggregatedBatch> {
     return this.mutex.run(async () => {
       if (this.closed) throw commonErrors.CLOSED({ target: "aggregate", reason: "its states were not written" });
       this.lease.check();
       const keys = this.aggregator.keys(batch);
+      let checked: CheckedPositions | undefined;
       // Start again if the cache was discarded during the load.
       for (let from = -1; from !== this.generation; ) {
         from = this.generation;
-        await this.load(keys);
+        checked = await positions.check(await this.load(keys, positions.keys));
       }
-      const aggregated = this.writer.run(this.aggregator.aggregate(batch, this, keys));
-      // The write in progress covers only older batches.
-      const stored = this.changed.size > 0 ? this.whenStored() : undefined;
+      const { covered, advance } = checked!;
+      const results = this.aggregator.aggregate(batch, this, { covered, earlier }, keys);
+      for (const cached of advance((index) => this.aggregator.isCounted(results, index)))
+        this.markChanged(POSITIONS, cached);
+      // The write in progress has only older batches, but those may be the ones that cover this one.
+      const stored = this.changed.size > 0 ? this.whenStored() : covered && this.currentWrite?.promise;
       for (const table of this.caches) table.shrink();
-      return { ...aggregated, stored };
+      return { ...this.writer.run(results), results, stored };
     });
   }
 
@@ -71,9 +87,7 @@ export class WriteBehindMode implements Mode, States {
 
   set(entry: number, _key: string, cached: CachedState | undefined, state: unknown): void {
     cached!.state = state;
-    if (this.changed.has(cached!)) return;
-    this.changed.set(cached!, entry);
-    cached!.unsaved += 1;
+    this.markChanged(entry, cached!);
   }
 
   async close(): Promise<void> {
@@ -81,33 +95,40 @@ export class WriteBehindMode implements Mode, States {
       this.closed = true;
       this.discardCache(commonErrors.CLOSED({ target: "aggregate", reason: "its states were not written" }));
     }
-    await this.writing;
-    await this.mutex.run(async () => {
-      await this.lease.release();
-      await this.store.close();
-    });
+    await this.mutex.run(async () => await this.writing);
   }
 
-  private async load(keys: readonly (string | undefined)[]): Promise<void> {
-    const { generation } = this;
-    const missing = await loadStates(this.store, this.prefix, this.aggregator.entries, keys, this.caches);
-    if (generation !== this.generation) return;
+  /** Caches the states and positions of a batch, and returns the positions. */
+  private async load(keys: readonly (string | undefined)[], positionKeys: readonly string[]): Promise<CachedState[]> {
+    const { generation, positions } = this;
+    const partitions = positionKeys.map((key) => positions.get(key) ?? createCachedState(key, undefined));
+    const unknown = partitions.filter(({ storeKey }) => !positions.has(storeKey));
+    const missing = await loadStates(this.store, this.prefix, this.aggregator.entries, keys, unknown, this.caches);
+    if (generation !== this.generation) return partitions;
+
     for (const [e, states] of missing.entries()) for (const [key, cached] of states) this.caches[e]!.add(key, cached);
+    for (const cached of unknown) positions.set(cached.storeKey, cached);
+    return partitions;
+  }
+
+  private markChanged(entry: number, cached: CachedState): void {
+    if (this.changed.has(cached)) return;
+    this.changed.set(cached, entry);
+    cached.unsaved += 1;
   }
 
   /** Resolves when all changes so far are stored. */
   private whenStored(): Promise<void> {
     this.nextWrite ??= deferred();
     const { promise } = this.nextWrite;
-    this.writing ??= this.write().finally(() => {
-      this.writing = undefined;
-    });
+    if (!this.currentWrite) this.writing = this.write();
     return promise;
   }
 
   private async write(): Promise<void> {
     while (this.nextWrite) {
       const { nextWrite, changed } = this;
+      this.currentWrite = nextWrite;
       this.nextWrite = undefined;
       this.changed = new Map();
       try {
@@ -118,6 +139,7 @@ export class WriteBehindMode implements Mode, States {
         this.discardCache(error);
       }
     }
+    this.currentWrite = undefined;
   }
 
   private async put(changed: ReadonlyMap<CachedState, number>): Promise<void> {
@@ -138,6 +160,7 @@ export class WriteBehindMode implements Mode, States {
   private discardCache(error: unknown): void {
     this.generation += 1;
     for (const table of this.caches) table.clear();
+    this.positions.clear();
     this.changed = new Map();
     this.nextWrite?.reject(error);
     this.nextWrite = undefined;
