@@ -72,12 +72,18 @@ export class FieldReader {
   }
 
   moveTo(index: number): void {
-    this.#generation = (this.#generation + 1) >>> 0 || 1;
-    this.index = index;
+    this.returnTo(index);
     const fields = this.#fields;
-    fields.at(index);
     const isValidUtf8 = this.#isValidUtf8 || isUtf8(fields.bytes.subarray(fields.payloadStart, fields.payloadEnd));
     this.isObject = isValidUtf8 && fields.root(index) === FieldKind.object;
+  }
+
+  /** Like `moveTo`, for a message that is known to be an object. It does not validate the payload again. */
+  returnTo(index: number): void {
+    this.#generation = (this.#generation + 1) >>> 0 || 1;
+    this.index = index;
+    this.isObject = true;
+    this.#fields.at(index);
   }
 
   kind(slot: number): number {

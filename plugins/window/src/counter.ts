@@ -112,7 +112,7 @@ export class Counter {
     const { reader } = this.grouper;
     const { reducer } = this.store.plan;
     const add = (index: number, tally: Tally): MqbError | undefined => {
-      reader.moveTo(index);
+      reader.returnTo(index);
       const slots = reducer.update(reader, tally.slots, groups.times[index]! / 1000);
       if (!slots) return errors.INVALID_MESSAGE({ reason: reducer.reason });
       tally.slots = slots;

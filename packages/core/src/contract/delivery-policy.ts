@@ -20,7 +20,7 @@ export interface DeliveryPolicy extends FailurePolicy {
   readonly readsBufferAtStop: boolean;
   /** A stop finishes all received messages, because giving one back would lose it or fail its caller. */
   readonly finishesReceivedAtStop: boolean;
-  /** An input middleware, such as `aggregate`, counts a message again if it returns to the source. */
+  /** An input middleware, such as `aggregate`, may count a message again if it returns to the source. */
   readonly countsMessages: boolean;
 
   /** At open: a sink may read ahead to infer column types. See `TableContext.peekInput`. */
