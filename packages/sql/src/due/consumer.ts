@@ -1,4 +1,4 @@
-import { type Clock, type Consumer, type Delivery, EMPTY_DELIVERY, isEndOfInput, once } from "@mqb/sdk";
+import { type Clock, type Consumer, type Delivery, EMPTY_DELIVERY, isEndOfInput, kindOf, once } from "@mqb/sdk";
 import { ReadAhead } from "@mqb/sdk/unstable";
 
 /** The stored rows of a step, as deliveries. */
@@ -35,7 +35,9 @@ export function withDueRows(source: Consumer, rows: DueRows, clock: Clock): Pick
     try {
       return await readAhead.receiveWithin(Math.max(0, pollAt - clock.monotonic()), max, signal);
     } catch (error) {
-      if (!isEndOfInput(error) || !(await rows.finish())) throw error;
+      // Outside a drain, a closed pipe ends the route with an error of the kind `end`.
+      const hasEnded = isEndOfInput(error) || kindOf(error, "connection") === "end";
+      if (!hasEnded || !(await rows.finish())) throw error;
       end = error;
       return undefined;
     }
