@@ -1,4 +1,4 @@
-import { type OpenContext, sessionKey, storeScheme } from "@mqb/core/plugin";
+import { type FindService, type OpenContext, sessionKey, storeScheme } from "@mqb/core/plugin";
 import { fitIdentifier } from "@mqb/sdk/unstable";
 import { driverFor, settingsOf } from "../connection/database.ts";
 import type { SqlDatabase, SqlValue } from "../contract/database.ts";
@@ -24,11 +24,26 @@ export function isTemporaryStore(url: string, { readOnly }: Pick<OpenContext, "r
 }
 
 /**
+ * Adds the default table to the URL of a step's `store`, unless it names one.
+ * @param owner The name of the route, or of a copy's position.
+ * @throws A `config` error if no driver has the URL's scheme.
+ */
+export function withDefaultTable(url: string, step: string, owner: string, service: FindService): string {
+  const isFile = driverFor(url, service).dialect.defaultPort === undefined;
+  if (splitTable(url, isFile).table !== undefined) return url;
+  return `${url}${url.includes("?") ? "&" : "?"}table=${defaultTable(step, owner)}`;
+}
+
+function defaultTable(step: string, owner: string): string {
+  return fitIdentifier(`mqb_${step}_${owner.replace(/\W/g, "_").toLowerCase()}`);
+}
+
+/**
  * Connects to the `store` of a step. Its URL may name the table, like that of a state store.
  * @throws A `connection` or `config` error.
  */
 export async function openDueStore(step: string, url: string, context: OpenContext): Promise<DueStore> {
-  const defaultName = fitIdentifier(`mqb_${step}_${context.route.replace(/\W/g, "_").toLowerCase()}`);
+  const defaultName = defaultTable(step, context.route);
   if (isTemporaryStore(url, context)) {
     const database = context.session.get(TEMPORARY) ?? (await temporaryDatabase());
     context.session.set(TEMPORARY, database);
