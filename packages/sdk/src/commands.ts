@@ -22,6 +22,7 @@ export {
 export type { EndpointCommands, MiddlewareCommands, StepRequest, StoreCommands } from "./commands/definition.ts";
 export { ONLY_INSERTS, onlyInserts, type ReplayEffect } from "./commands/replay.ts";
 export { replayErrors } from "./commands/replay-errors.ts";
+export { type StepRoute, type StoredRows, type StoreRequest, storedRowsOf } from "./commands/stored-rows.ts";
 export type { ReadableColumn, ReadableTable, TableReader } from "./commands/table-reader.ts";
 export { type EndpointTraits, type StepTraits, tableTraits } from "./commands/traits.ts";
 export type { ConnectorCommands } from "./connector/define.ts";

@@ -1,10 +1,11 @@
-import type { InputCapabilities, OpenContext, Side, StoreContext } from "@mqb/core/plugin";
+import type { Diagnostic, InputCapabilities, OpenContext, Side, StoreContext } from "@mqb/core/plugin";
 import type { Checkpoint, CheckpointContext } from "../state/checkpoint-types.ts";
 import type { CopyDefinition, Example, LookupOverrides, RawConfig } from "./copy.ts";
 import type { ConsumingQueue, RetainedLog } from "./dead-letter.ts";
 import type { EndpointIdentity, IdentityContext } from "./identity.ts";
 import type { ProbeContext, ProbeResult } from "./probe.ts";
 import type { ReplayEffect } from "./replay.ts";
+import type { StepRoute, StoreRequest } from "./stored-rows.ts";
 import type { TableReader } from "./table-reader.ts";
 import type { EndpointTraits } from "./traits.ts";
 
@@ -159,6 +160,31 @@ export interface MiddlewareCommands {
    * position. Default: all options except secrets.
    */
   identity?(config: unknown): unknown;
+  /**
+   * For an input middleware that acknowledges a message once it is in a store of its own, and delivers later from there. With
+   * `OpenContext.readOnly` it must use a temporary store, which `mqb test` relies on. See also {@link storedRowsOf}.
+   * - `messages`: it delivers the stored messages.
+   * - `totals`: it counts them as `filtered`, and delivers rows of totals instead.
+   */
+  readonly stores?: "messages" | "totals";
+  /**
+   * For a step of the source of a copy or a short route: adds its store to the options, which may be invalid. Unlike `copy`, it
+   * is called after the source has its position.
+   * @throws A `config` error if the step needs a store that has no default.
+   */
+  withStore?(written: unknown, request: StoreRequest): unknown;
+  /** The URL of a store that the middleware opens by itself, including its table, for `mqb doctor` to probe. */
+  storeUrl?(config: unknown, context: Pick<OpenContext, "route" | "service">): string | undefined;
+  /**
+   * For a step of the source: validates what it requires of the rest of a route, in either form. The CLI and `@mqb/bridge`
+   * call it before a route starts.
+   */
+  checkRoute?(config: unknown, route: StepRoute): readonly Diagnostic[];
+  /**
+   * For a step of the source: sentences for `mqb explain` on what it does in this route, without secrets. They must cover
+   * its `hazard`, for which a short route then logs no notice.
+   */
+  explain?(config: unknown, route: StepRoute): readonly string[];
 }
 
 /** The `commands` of a state store. */
