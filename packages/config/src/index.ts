@@ -25,6 +25,7 @@ export {
   type SubstitutedValue,
 } from "./document/source-map.ts";
 export { mapStrings } from "./document/verbatim.ts";
+export { stepRouteOf } from "./lint/step-rules.ts";
 export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";

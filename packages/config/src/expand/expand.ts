@@ -29,6 +29,7 @@ import { orderNotices, placeSteps } from "./order.ts";
 import { parseRoute } from "./parse.ts";
 import { flagsOfRoute, replayNotices, restartWarnings, type ResumeKind, withPosition } from "./position.ts";
 import { resolveShortNames } from "./short-names.ts";
+import { withStores } from "./stores.ts";
 import { withLastStep } from "./traits.ts";
 import { LocatedError, located, type RouteTree, type Scope } from "./tree.ts";
 
@@ -131,7 +132,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
 
     const { tree: withTargets, notices: ofTarget } = targetDefaults(tree, described, flags, scope);
     tree = stepDefaults(withTargets, described, flags, scope);
-    notices.push(...ofTarget, ...orderNotices(tree, scope), ...replayNotices(tree, flags, scope));
+    notices.push(...ofTarget, ...orderNotices(tree, scope));
     tree = placeSteps(tree, mayHaveChanges(tree), scope);
   }
 
@@ -146,7 +147,12 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   // The remaining defaults depend on what the finished source can do. An invalid one fails validation anyway.
   const endsByItself = flags.peek || described?.endsByDefault === true;
   const isRefresh = replacesContent(tree.target);
-  const input = capabilitiesOf(source, flags.drain ?? (endsByItself || isRefresh), scope);
+  const isDrain = flags.drain ?? (endsByItself || isRefresh);
+  const positioned = tree;
+  const copyIdOf = copy && (() => copyId(positioned, written, baseDir, scope));
+  tree = withStores(tree, { isDrain, deletes: described?.deletes === true, copyId: copyIdOf }, scope);
+
+  const input = capabilitiesOf(tree.source, isDrain, scope);
   const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
     tree = withRowSplit(tree, described, input, scope);
@@ -169,9 +175,11 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   };
   const settings = [parts, defaults, options].flatMap((part) => Object.entries(part));
   const marked = Object.fromEntries(settings.filter(([, value]) => value != null));
+  const config = resolveMarks(marked, scope.registry);
+  notices.push(...replayNotices(tree, config, flags, scope));
 
   return {
-    config: resolveMarks(marked, scope.registry),
+    config,
     linted: marked,
     problems: restartWarnings(tree, written, { ...flags, drain: draining }, described, scope),
     notices: described?.notice === undefined ? notices : [described.notice, ...notices],

@@ -1,6 +1,7 @@
-import type { Registry, RoutePlan } from "@mqb/core";
-import { API_VERSION, definePlugin, type Plugin } from "@mqb/core/plugin";
+import { checkRoute, type Registry, type RoutePlan } from "@mqb/core";
+import { API_VERSION, definePlugin, type Plugin, type References } from "@mqb/core/plugin";
 import { isIgnoredOption, lintRoute } from "../lint/index.ts";
+import { stepRules } from "../lint/step-rules.ts";
 import { expandEndpoint, expandRoute } from "./expand.ts";
 
 /**
@@ -19,6 +20,11 @@ export const uris: Plugin = definePlugin({
       lint(name, config, plan, problems) {
         const all = [...problems, ...lintRoute({ name, config, plan: plan as RoutePlan, isExpanded: true })];
         return all.map((problem) => (isIgnoredOption(problem) ? { ...problem, level: "error" } : problem));
+      },
+      check(registry, name, config, references) {
+        const { plan, problems } = checkRoute(registry as Registry, name, config, references as References);
+        const all = [...problems, ...(plan ? stepRules({ plan }) : [])];
+        return plan && !all.some(({ level }) => level === "error") ? { plan, problems: all } : { problems: all };
       },
       endpoint: (uri, side, registry) => expandEndpoint(uri, side, registry as Registry),
     },

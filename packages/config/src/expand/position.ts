@@ -4,7 +4,7 @@
  */
 
 import { hash } from "node:crypto";
-import type { Problem } from "@mqb/core";
+import { checkRoute, formatPath, type Problem } from "@mqb/core";
 import { type InputCapabilities, jsonSchemaOf } from "@mqb/core/plugin";
 import { storeScheme } from "@mqb/sdk";
 import { type CopySource, type RawConfig, routePositionName, type StepRequest } from "@mqb/sdk/commands";
@@ -61,13 +61,18 @@ export function withPosition(
     config = commands.resume(options, copyId(tree, written, baseDir, scope), storeIn(target, scope));
   } else {
     const id = routePositionName(flags.route);
-    const store = `file:${routeFolder(flags.route)}/position.json`;
+    const store = routeCheckpoint(flags.route);
     config = commands.resume(options, id, store);
     // The default hook of `cursorSource` does not know whether its connector has this option.
     if (config["cursor_id"] === id && hasOption(source, "checkpoint_store"))
       config = { checkpoint_store: store, ...config };
   }
   return { source: { ...source, config }, resume: kindOf(options, config) };
+}
+
+/** The default `checkpoint_store` of a short route. */
+export function routeCheckpoint(route: string): string {
+  return `file:${routeFolder(route)}/position.json`;
 }
 
 function hasOption({ definition }: Endpoint, name: string): boolean {
@@ -117,16 +122,29 @@ export function restartWarnings(
   return [{ level: isRemedied ? "note" : "warning", code: "MQB_LINT_NO_POSITION", path, message }];
 }
 
-/** Says which steps of a short route have a lasting effect for a message that is delivered again. */
-export function replayNotices(tree: RouteTree, { route, overwrite }: Flags, scope: Scope): string[] {
+/**
+ * Says which steps of a short route have a lasting effect for a message that is delivered again.
+ * @param config The long form of `tree`, whose steps have their sides.
+ */
+export function replayNotices(tree: RouteTree, config: unknown, { route, overwrite }: Flags, scope: Scope): string[] {
   if (route === undefined || overwrite) return [];
 
   return stepsOf(tree).flatMap((step) => {
-    const hazard = effectsOf(step, scope)?.hazard;
-    return hazard
-      ? [`after a crash or a failed write, unacknowledged messages are replayed, and "${step.name}" ${hazard.reason}`]
-      : [];
+    const { hazard, storesPositions } = effectsOf(step, scope) ?? {};
+    if (!hazard || step.definition?.commands?.explain) return [];
+    if (storesPositions && getsPositions(step, tree, config, scope)) return [];
+
+    const cause = storesPositions ? "a crash" : "a crash or a failed write";
+    return `after ${cause}, unacknowledged messages are replayed, and "${step.name}" ${hazard.reason}`;
   });
+}
+
+/** Whether the source's positions reach a step, so that it skips the messages that it has already applied. */
+function getsPositions(step: Step, { source, target }: RouteTree, config: unknown, scope: Scope): boolean {
+  const { plan } = checkRoute(scope.registry, scope.route, config, scope.references);
+  const [side, { steps }] = source.steps.includes(step) ? (["input", source] as const) : (["output", target] as const);
+  const resolved = plan?.[side].middlewares.toReversed()[steps.indexOf(step)];
+  return resolved !== undefined && plan?.storedPositions?.steps?.has(formatPath(resolved.path)) === true;
 }
 
 function defaultWarning(source: Endpoint, input: InputCapabilities): string | undefined {

@@ -11,6 +11,7 @@ export interface LintContext {
   readonly plan: RoutePlan;
   /** The route was written in the short form. */
   readonly isExpanded: boolean;
+  readonly isCopy: boolean;
   /** All endpoints, including nested ones, outermost first. */
   readonly endpoints: readonly EndpointComponent[];
   /** All endpoints and middlewares, and the handler. */
@@ -58,11 +59,13 @@ export function createLintContext(
     config,
     plan,
     isExpanded = false,
+    isCopy = false,
   }: {
     readonly name: string;
     readonly config: unknown;
     readonly plan: RoutePlan;
     readonly isExpanded?: boolean | undefined;
+    readonly isCopy?: boolean | undefined;
   },
   schemas: Schemas,
 ): LintContext {
@@ -81,7 +84,7 @@ export function createLintContext(
 
   const components = endpoints.flatMap((item): Component[] => [item, ...item.middlewares]);
   if (plan.handler) components.push(handlerComponent(config));
-  return { name, plan, isExpanded, endpoints, components };
+  return { name, plan, isExpanded, isCopy, endpoints, components };
 }
 
 function handlerComponent(route: unknown): Component {

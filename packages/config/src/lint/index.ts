@@ -9,6 +9,7 @@ import { middlewareOrder, shortTimeout, unstableIds, wrapsComposite } from "./mi
 import { plaintextSecret, urlPassword } from "./secrets.ts";
 import { ineffectiveSetting, misspelledToken, nullWithOptions, otherSide, placeholder, template } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
+import { stepRules } from "./step-rules.ts";
 import { collidingTables } from "./store-names.ts";
 import { deadLetters, loop, splitWrites, unsupportedReply } from "./targets.ts";
 import { tls } from "./tls.ts";
@@ -17,6 +18,7 @@ export { createLintContext, type LintContext } from "./context.ts";
 export type { RouteProblem, ValueOrigins } from "./lint.ts";
 
 const ROUTE_LINTS: readonly RouteLint[] = [
+  stepRules,
   nullWithOptions,
   sameFile,
   compressedName,
@@ -48,6 +50,7 @@ export interface LintedRoute {
   readonly plan: RoutePlan;
   /** The route was written in the short form. */
   readonly isExpanded?: boolean;
+  readonly isCopy?: boolean;
 }
 
 const UNKNOWN_ORIGINS: ValueOrigins = { isLiteral: () => false };

@@ -42,7 +42,9 @@ function isSame(a: EndpointComponent, b: EndpointComponent): boolean {
 
 /** Warns if an output sends replies (`x-mqb-replies`) but the input does not support them. */
 export function unsupportedReply({ endpoints, plan }: LintContext): Problem[] {
-  if (plan.input.input.replies) return [];
+  // A step that hides the replies of its source reports that itself.
+  const isHidden = plan.input.middlewares.some(({ definition, below }) => definition.commands?.stores && below.replies);
+  if (plan.input.input.replies || isHidden) return [];
   return endpoints
     .filter((endpoint) => annotationOf<boolean>(endpoint, "replies") === true)
     .map((endpoint) => {

@@ -22,9 +22,8 @@ export function checkEitherForm(
   raw: unknown,
   { registry, references, baseDir }: Scope,
 ): CheckedRoute & { readonly notices?: readonly string[]; readonly writtenPath?: ((path: Path) => Path) | undefined } {
-  if (!isShortRoute(raw)) return checkRoute(registry, name, raw, references);
-
   const uris = registry.service("uris");
+  if (!isShortRoute(raw)) return (uris?.check ?? checkRoute)(registry, name, raw, references) as CheckedRoute;
   if (!uris) {
     const problems = new Problems();
     const hint = 'use createBridge of "@mqb/bridge", or write "input" and "output"';

@@ -344,13 +344,12 @@ export interface PluginServices {
       name: string,
       route: unknown,
       registry: object,
-      options: {
-        baseDir: string;
-        references: { get(name: string): unknown; names(): readonly string[] };
-      },
+      options: { baseDir: string; references: { get(name: string): unknown; names(): readonly string[] } },
     ): { config?: object; problems: readonly Diagnostic[]; notices: readonly string[]; writtenPath(path: Path): Path };
     /** Applies the stricter rules of the short form to a valid long form and its `RoutePlan`. Returns all problems. */
     lint(name: string, config: object, plan: object, problems: readonly Diagnostic[]): readonly Diagnostic[];
+    /** Like `checkRoute` for the long form, but also applies the rules that steps have for their whole route. */
+    check(registry: object, name: string, config: unknown, references: object): object;
     /** For a publisher or consumer that is opened without a route. */
     endpoint(uri: string, side: Side, registry: object): object;
   };

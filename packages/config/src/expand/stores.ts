@@ -1,0 +1,52 @@
+/**
+ * The default store of the steps that acknowledge messages before the target has them. Their rows must last as long as the
+ * source's position does, so it is chosen after the position.
+ * @module
+ */
+
+import type { InputCapabilities } from "@mqb/core/plugin";
+import type { StoreRequest } from "@mqb/sdk/commands";
+import { routeFolder } from "@mqb/sdk/unstable";
+import { capabilitiesOf } from "./declarations.ts";
+import { routeCheckpoint } from "./position.ts";
+import { located, optionsOf, type RouteTree, type Scope, type Step } from "./tree.ts";
+
+export interface Lifecycle {
+  readonly isDrain: boolean;
+  /** An ack deletes the message, so the checkpoint of a source that has one cannot bring it back. */
+  readonly deletes: boolean;
+  /** Set for a copy. */
+  readonly copyId: (() => string) | undefined;
+}
+
+/** Calls `withStore` of the source's steps. */
+export function withStores(tree: RouteTree, { isDrain, deletes, copyId }: Lifecycle, scope: Scope): RouteTree {
+  const { source } = tree;
+  const { route, registry } = scope;
+  const isInFolder = !copyId && !deletes && optionsOf(source)["checkpoint_store"] === routeCheckpoint(route);
+
+  const steps: Step[] = [];
+  for (const step of source.steps) {
+    const withStore = step.definition?.commands?.withStore;
+    if (!withStore) {
+      steps.push(step);
+      continue;
+    }
+
+    // An invalid source fails validation anyway, which must not also ask for a store.
+    const input = capabilitiesOf({ ...source, steps }, isDrain, scope);
+    const request: StoreRequest = {
+      isTemporary: !input || ((copyId !== undefined || isDrain) && !continuesInNextRun(input)),
+      folder: isInFolder && input?.advances ? routeFolder(route) : undefined,
+      copyId: copyId?.(),
+      service: registry.service,
+    };
+    steps.push({ ...step, config: located(step.configPath, () => withStore(step.config, request)) });
+  }
+  return { ...tree, source: { ...source, steps } };
+}
+
+/** Whether the next run gets the messages that this one has not acknowledged, and only those. */
+function continuesInNextRun({ advances, redelivery, isPipe }: InputCapabilities): boolean {
+  return advances && redelivery === "durable" && !isPipe;
+}
