@@ -6,18 +6,17 @@ import {
   type InputCapabilities,
   type MessageEffects,
   type MessagePart,
-  type OutputCapabilities,
 } from "@mqb/sdk";
-import { type ColumnDescription, readDuration, type TableDescription } from "@mqb/sdk/tables";
+import { type ColumnDescription, type TableDescription } from "@mqb/sdk/tables";
 import { declareFieldUses } from "@mqb/sdk/unstable";
 import { isTemporaryStore } from "@mqb/sql/due";
+import { checkStore, commands } from "./commands.ts";
 import { type WindowSettings, windowSchema } from "./config.ts";
 import { windowConsumer } from "./consumer.ts";
 import { errors, invalidConfig } from "./errors.ts";
+import { keepMsOf } from "./keep.ts";
 import { checkOptions, type Plan, planOf, WINDOW_START } from "./plan.ts";
 import { Store } from "./store.ts";
-
-const KEEP_MS = 86_400_000;
 
 export const window = defineMiddleware({
   description: "Turns messages into one row of totals per key and time window, such as per sensor and minute",
@@ -41,34 +40,14 @@ export const window = defineMiddleware({
     }
     return windowConsumer(source, store, keepMsOf(settings, plan, context.routeOutput), context);
   },
-  commands: {
-    state: ({ store }: WindowSettings) => ({
-      store: store ?? undefined,
-      consequence: "each process sends rows for only its own messages",
-    }),
-  },
+  commands,
 });
 
-/** How long a sent row can be corrected. By default that is possible only if the target replaces the row. */
-export function keepMsOf({ keep }: WindowSettings, plan: Plan, target: OutputCapabilities | undefined): number {
-  if (keep != null) return readDuration(keep)!;
-  if (!target?.idempotent || !target.idempotent.values) return 0;
-
-  const { key } = target.idempotent;
-  const isInKey = ({ name }: { readonly name: string }): boolean => key.includes(`payload:${name}`);
-  return isInKey({ name: WINDOW_START }) && plan.keys.every(isInKey) && !plan.totals.some(isInKey) ? KEEP_MS : 0;
-}
-
-function check(settings: WindowSettings, { middlewares, path }: CheckContext): Diagnostic[] {
-  const diagnostics = checkOptions(settings);
+function check(settings: WindowSettings, { middlewares, path, service }: CheckContext): Diagnostic[] {
+  const diagnostics = [...checkOptions(settings), ...checkStore(settings, service)];
   const refuse = (reason: string, hint: string): number =>
     diagnostics.push(diagnosticOf([], invalidConfig(reason, hint)));
 
-  if (settings.store == null)
-    refuse(
-      "store is missing: messages are acknowledged before their row is sent, so the rows must outlast the process",
-      "add store: sqlite:/var/lib/mqb/windows.db on a persistent disk, or store: postgres://HOST/DATABASE, which replicas can share",
-    );
   // The source's backlog does not show the rows that are waiting in an earlier window.
   if (middlewares.filter((name) => name === "window").length > 1)
     refuse("a route can have only one window", "write one route for each length");
@@ -79,15 +58,17 @@ function check(settings: WindowSettings, { middlewares, path }: CheckContext): D
 
 function effects(settings: WindowSettings): MessageEffects {
   const reads = planOf(settings).paths.list.map((path): MessagePart => `payload:${path[0]}`);
+  const hazard = {
+    reason: "counts the unacknowledged messages again after a crash",
+    summary: "a crash can count messages twice",
+    remedy: "read from Kafka, JetStream or a table with a cursor, whose positions it stores with the totals",
+  };
   return {
     writes: { payload: reads, id: reads, metadata: [] },
     storesPositions: true,
     losesPositions: true,
-    hazard: {
-      reason: "counts the unacknowledged messages again after a crash",
-      summary: "a crash can count messages twice",
-      remedy: "read from Kafka, JetStream or a table with a cursor, whose positions it stores with the totals",
-    },
+    // Totals in memory end with the crash, so nothing is added to them again.
+    hazard: isTemporaryStore(settings.store!) ? undefined : hazard,
   };
 }
 
