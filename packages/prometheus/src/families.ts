@@ -1,4 +1,5 @@
 import type { Histogram, RouteRole, RouteStatus, ScheduleStatus } from "@mqb/core";
+import { storedRowsOf } from "@mqb/sdk/commands";
 import type { SideMetrics } from "@mqb/sdk/unstable";
 
 /** The counters of the routes and of their `metrics` middlewares. */
@@ -173,6 +174,21 @@ export function familiesOf({ version, routes, sides, retries, deadLetters, now }
     "histogram",
     "Seconds from the source's time of a message to its delivery",
     routes.flatMap(({ name, latency }) => (latency ? buckets({ route: name }, latency) : [])),
+  );
+  family(
+    "mqb_route_unsent_rows",
+    "gauge",
+    "Rows that a step such as window has stored and not sent yet, for all replicas together",
+    perRoute(routes, ({ input }) => storedRowsOf(input)?.unsent),
+  );
+  family(
+    "mqb_route_read_until_timestamp_seconds",
+    "gauge",
+    "The time before which every message of the source is in the stored rows",
+    perRoute(routes, ({ input }) => {
+      const readUntil = storedRowsOf(input)?.readUntil;
+      return readUntil && readUntil / 1000;
+    }),
   );
   family(
     "mqb_route_exclusive",

@@ -133,6 +133,7 @@ function renderExplanation({ name, problems, explanation }: ExplainedRoute): str
     `route ${name}${description && `: ${description}`}`,
     "",
     ...section("Message path", renderPath(steps)),
+    ...steps.flatMap(({ name: step, details }) => (details ? section(`The step ${step}`, details) : [])),
     ...(explanation.notices.length > 0 ? section("At startup", explanation.notices) : []),
     ...section("Guarantee", [`${guarantee.level}${required}: ${guarantee.reason}.`]),
     ...section("Order", explanation.order),

@@ -6,7 +6,7 @@ import { Argument, Option } from "commander";
 import { defineCommand, integerOption, JSON_OPTION, type Runtime } from "../command.ts";
 import { cliErrors } from "../errors.ts";
 import { columns, formatDuration, oneLine, plural, terminalWidth, wrap } from "../format.ts";
-import { CLEAR_SCREEN, describeRuns, parseInterval } from "./status.ts";
+import { CLEAR_SCREEN, describeRuns, describeStored, parseInterval } from "./status.ts";
 
 type RouteStatus = OutputOf<typeof operations.routesList>[number];
 type TappedMessage = OutputOf<typeof operations.routeTap>["messages"][number];
@@ -218,8 +218,9 @@ function formatBytes(bytes: number): string {
   return `${Number((bytes / 1000 ** power).toFixed(1))}${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
-function notesOf({ schedule, error, failure, input }: RouteStatus, now: number): string[] {
+function notesOf({ schedule, stored, error, failure, input }: RouteStatus, now: number): string[] {
   const notes = schedule ? [describeRuns(schedule)] : [];
+  if (stored) notes.push(describeStored(stored));
   for (const { name, copied_rows: copied, estimated_rows: estimate } of input?.tables ?? [])
     if (copied !== undefined) notes.push(`copying ${name}: ${copied}${estimate ? ` of about ${estimate}` : ""} rows`);
   if (!failure) return error === undefined ? notes : [...notes, error];

@@ -110,7 +110,7 @@ export const run = defineCommand<RunOptions>({
   },
 });
 
-function renderDryRun({ route, messages, error }: DryRunReport): string[] {
+function renderDryRun({ route, messages, rows = [], error }: DryRunReport): string[] {
   return [
     `route ${route}: traced ${plural(messages.length, "message")}, nothing was written`,
     ...messages.flatMap(({ outcome, reason, before, after }, index) => [
@@ -118,6 +118,8 @@ function renderDryRun({ route, messages, error }: DryRunReport): string[] {
       `     before  ${renderMessage(before)}`,
       ...after.map(({ sink, type, message }) => `     after   ${renderMessage(message)}  -> ${sink} (${type})`),
     ]),
+    ...(rows.length > 0 ? ["  the totals of these messages"] : []),
+    ...rows.map(({ sink, type, message }) => `     row     ${renderMessage(message)}  -> ${sink} (${type})`),
     ...(error === undefined ? [] : [`  the route failed: ${error}`]),
   ].map(printable);
 }

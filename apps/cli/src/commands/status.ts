@@ -3,7 +3,7 @@ import { sleep, systemClock } from "@mqb/core/plugin";
 import { type InstanceRecord, operations, type Summary } from "@mqb/host";
 import { InvalidArgumentError, Option } from "commander";
 import { defineCommand, JSON_OPTION } from "../command.ts";
-import { columns, formatDuration, printable } from "../format.ts";
+import { columns, formatDuration, plural, printable } from "../format.ts";
 
 export const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 const HEADER = ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PENDING", "UPTIME"];
@@ -38,10 +38,14 @@ export function parseInterval(text: string): number {
 export function statusTable(instances: readonly InstanceRecord[], now: number): string {
   if (instances.length === 0) return "No running mq-bridge instances.\n";
   const table = columns([HEADER, ...instances.flatMap((instance) => rowsOf(instance, now))]);
-  const schedules = instances.flatMap(({ pid, routes }) =>
-    routes.flatMap(({ label, schedule }) => (schedule ? `${label} [${pid}]: ${describeRuns(schedule)}` : [])),
+  const notes = instances.flatMap(({ pid, routes }) =>
+    routes.flatMap(({ label, schedule, stored }) =>
+      [schedule && describeRuns(schedule), stored && describeStored(stored)].flatMap((note) =>
+        note ? `${label} [${pid}]: ${note}` : [],
+      ),
+    ),
   );
-  return printable(`${[...table, ...(schedules.length > 0 ? ["", ...schedules] : [])].join("\n")}\n`);
+  return printable(`${[...table, ...(notes.length > 0 ? ["", ...notes] : [])].join("\n")}\n`);
 }
 
 interface Runs {
@@ -51,9 +55,23 @@ interface Runs {
 
 /** The last result and the next time of a scheduled route. */
 export function describeRuns({ last, next_at_ms: next }: Runs): string {
-  const time = (ms: number): string => new Date(ms).toJSON()?.replace(/\.\d+Z$/, "Z");
   const result = last ? `last run ${last.outcome} at ${time(last.ended_at_ms)}` : "no run yet";
   return typeof next === "number" ? `${result}, next run at ${time(next)}` : result;
+}
+
+interface Stored {
+  readonly unsent_rows: number;
+  readonly read_until_ms?: number | null | undefined;
+}
+
+/** The rows that a step holds, and how far it has read its source. */
+export function describeStored({ unsent_rows: rows, read_until_ms: readUntil }: Stored): string {
+  const unsent = plural(rows, "unsent row");
+  return typeof readUntil === "number" ? `${unsent}, source read up to ${time(readUntil)}` : unsent;
+}
+
+function time(ms: number): string {
+  return new Date(ms).toJSON()?.replace(/\.\d+Z$/, "Z");
 }
 
 function rowsOf(instance: InstanceRecord, now: number): string[][] {

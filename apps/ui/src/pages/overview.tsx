@@ -58,6 +58,9 @@ export function Overview({ route, history }: { route: Route; history: readonly S
             <Fields
               entries={[
                 ["Guarantee", `${data.guarantee.level.replaceAll("_", " ")}: ${data.guarantee.reason}`],
+                ...data.steps.flatMap(({ name: step, details }) =>
+                  details ? [[`Step ${step}`, details.join(" ")] as const] : [],
+                ),
                 ["Order", data.order.join(" ")],
                 ["Failures", data.failures.join(" ")],
                 ["Duplicates", data.duplicated.join(" ")],

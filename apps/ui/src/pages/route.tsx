@@ -2,7 +2,7 @@ import { call, type Route } from "../api.ts";
 import { ActionButton } from "../components/access.tsx";
 import { FailureNotice } from "../components/failure.tsx";
 import { ErrorNotice, HealthBadge } from "../components/feedback.tsx";
-import { plural } from "../format.ts";
+import { formatTime, plural } from "../format.ts";
 import { linkTo, useAction } from "../hooks.ts";
 import type { Sample } from "../status.ts";
 import { DeadLetters } from "./dead-letters.tsx";
@@ -13,7 +13,7 @@ import { Tap } from "./tap.tsx";
 const TABS = { overview: "Overview", tap: "Live messages", "dead-letters": "Dead letters", send: "Send a message" };
 
 export function RoutePage({ route, history, tab }: { route: Route; history: readonly Sample[]; tab: string }) {
-  const { name, state, paused, schedule } = route;
+  const { name, state, paused, schedule, stored } = route;
   const action = useAction();
   const hasEnded = ["completed", "stopped", "failed"].includes(state);
   const pauseLabel = paused ? "Resume" : "Pause";
@@ -36,6 +36,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
       </div>
       <ErrorNotice error={action.error} />
       {schedule && <Schedule schedule={schedule} />}
+      {stored && <StoredRows stored={stored} now={history.at(-1)?.time_ms ?? Date.now()} />}
       <FailureNotice route={route} now={history.at(-1)?.time_ms ?? Date.now()} />
       <nav aria-label="Route" className="tabs underlined">
         {Object.entries(TABS).map(([key, label]) => (
@@ -49,6 +50,16 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
       {tab === "dead-letters" && <DeadLetters name={name} />}
       {tab === "send" && <Send name={name} />}
     </>
+  );
+}
+
+function StoredRows({ stored, now }: { stored: NonNullable<Route["stored"]>; now: number }) {
+  const { unsent_rows: rows, read_until_ms: readUntil } = stored;
+  return (
+    <p>
+      Stored and not sent yet: {plural(rows, "row")}.
+      {readUntil !== undefined && ` The source has been read up to ${formatTime(readUntil, now)}.`}
+    </p>
   );
 }
 

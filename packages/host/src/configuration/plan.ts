@@ -17,6 +17,11 @@ export function endpointsOf({ input, output, deadLetter }: RoutePlan): ResolvedE
   return [input, output, deadLetter].filter((endpoint) => endpoint !== undefined).flatMap(withChildren);
 }
 
+/** Whether senders connect to the route's source. A step that stores messages hides that in the input's capabilities. */
+export function hasListener({ input }: RoutePlan): boolean {
+  return input.input.listener || input.middlewares.some(({ below }) => "listener" in below && below.listener);
+}
+
 /** The distinct state stores that the endpoints, the middlewares and the schedule of a route use. */
 export function storesOf(plan: RoutePlan): StoreReference[] {
   const found: StoreReference[] = [];

@@ -41,6 +41,10 @@ const routeSchema = z.object({
       last: z.object({ outcome: z.string(), ended_at_ms: z.number() }).nullable(),
     })
     .optional(),
+  stored: z
+    .object({ unsent_rows: z.number(), read_until_ms: z.number().nullable() })
+    .optional()
+    .describe("For a route with a step that stores rows, such as window"),
   summary: summarySchema,
 });
 

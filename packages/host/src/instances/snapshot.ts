@@ -1,5 +1,6 @@
 import type { ResolvedEndpoint, RouteStatus } from "@mqb/core";
 import type { EndpointStatus } from "@mqb/core/plugin";
+import { storedRowsOf } from "@mqb/sdk/commands";
 import { type EntityRecord, type RouteRecord, type Summary, safeEndpoint, safeLabel } from "./record.ts";
 
 type EndpointKind = Pick<ResolvedEndpoint, "type" | "scheme">;
@@ -43,7 +44,7 @@ export class Snapshots {
         },
       });
       const ends = { input: end(input, status.input), output: end(output, status.output) };
-      return { id: label, label, ...ends, summary, ...scheduleOf(status) };
+      return { id: label, label, ...ends, summary, ...scheduleOf(status), ...storedOf(status) };
     });
   }
 
@@ -77,6 +78,11 @@ export class Snapshots {
     const seconds = (now - before.at) / 1000;
     return seconds > 0 ? Math.max(0, total - before.total) / seconds : before.rate;
   }
+}
+
+function storedOf({ input }: RouteStatus): Pick<RouteRecord, "stored"> {
+  const stored = storedRowsOf(input);
+  return stored ? { stored: { unsent_rows: stored.unsent, read_until_ms: stored.readUntil ?? null } } : {};
 }
 
 function scheduleOf({ state, schedule }: RouteStatus): Pick<RouteRecord, "schedule"> {

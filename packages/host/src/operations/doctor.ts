@@ -71,9 +71,17 @@ export const doctor = defineOperation({
 async function probeRoute(plan: RoutePlan, context: ProbeContext): Promise<Target[]> {
   const targets = await Promise.all([
     ...endpointsOf(plan).map((endpoint) => probeEndpoint(endpoint, plan, context)),
-    ...storesOf(plan).map((store) => probeStore(store, context)),
+    ...[...storesOf(plan), ...ownStoresOf(plan, context.registry)].map((store) => probeStore(store, context)),
   ]);
   return [...targets, ...findLoops(targets)];
+}
+
+/** The stores that the steps of the source open by themselves. */
+function ownStoresOf({ name: route, input }: RoutePlan, { service }: Registry): StoreReference[] {
+  return input.middlewares.flatMap(({ definition, config, path }) => {
+    const url = definition.commands?.storeUrl?.(config, { route, service });
+    return url === undefined ? [] : { path: formatPath([...path, "store"]), url };
+  });
 }
 
 async function probeEndpoint(endpoint: ResolvedEndpoint, plan: RoutePlan, context: ProbeContext): Promise<Target> {

@@ -4,6 +4,7 @@ import {
   type Consumer,
   describeError,
   type EndpointDefinition,
+  endOfInput,
   type MessageBatch,
   type Publisher,
   silentLogger,
@@ -13,18 +14,26 @@ import * as z from "zod";
 import { asDrain, type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
 import { defineOperation, type OperationContext, verbatim } from "../operation.ts";
 import { messageSchema, toData } from "./messages.ts";
+import { totalsStepOf, wrapStoringSteps } from "./storing-steps.ts";
 import { runTrial } from "./trial-run.ts";
 
 const IDLE_MS = 1000;
 
+const writesSchema = z.array(z.object({ sink: z.string(), type: z.string(), message: messageSchema }));
+
 const traceSchema = z.object({
   before: messageSchema,
-  after: z.array(z.object({ sink: z.string(), type: z.string(), message: messageSchema })),
-  outcome: verbatim(z.string()).describe("delivered, filtered, deduplicated, dead-lettered, dropped, …"),
+  after: writesSchema,
+  outcome: verbatim(z.string()).describe("delivered, counted, filtered, deduplicated, dead-lettered, dropped, …"),
   reason: z.string().optional(),
 });
 
-const reportSchema = z.object({ route: z.string(), messages: z.array(traceSchema), error: z.string().optional() });
+const reportSchema = z.object({
+  route: z.string(),
+  messages: z.array(traceSchema),
+  rows: writesSchema.optional().describe("For a route that computes totals: those of the traced messages"),
+  error: z.string().optional(),
+});
 
 export const dryRun = defineOperation({
   name: "dry_run",
@@ -50,16 +59,17 @@ async function traceRoute(
   { signal, bridgeOptions, redactor }: OperationContext,
 ): Promise<Omit<z.input<typeof reportSchema>, "route">> {
   if (!plan) return { messages: [], error: problems.map((problem) => problem.message).join("; ") };
-  const tracer = new Tracer(
-    limit,
-    () => route.status().accounting,
-    () => void route.stop({ graceMs: IDLE_MS }),
-    redactor,
-  );
+  // A step sends its totals at the end of its input, so that must end instead of the route.
+  const hasTotals = totalsStepOf(plan) !== undefined;
+  const onLimit = (): void => {
+    if (hasTotals) tracer.isFull = true;
+    else void route.stop({ graceMs: IDLE_MS });
+  };
+  const tracer: Tracer = new Tracer(limit, () => route.status().accounting, onLimit, redactor);
   const onLog = (message: string): void => tracer.logged(withShownPaths(message, expansion));
   const bridge = createBridge({
     ...bridgeOptions,
-    registry: dryRunRegistry(registry, tracer),
+    registry: dryRunRegistry(hasTotals ? withTracedTotals(registry, tracer) : registry, tracer),
     endpoints,
     log: { ...silentLogger, error: onLog, warn: onLog },
     drainIdleMs: IDLE_MS,
@@ -71,11 +81,38 @@ async function traceRoute(
   const { outcome, error } = await runTrial(route, signal);
 
   const messages = tracer.finish();
-  for (const write of messages.flatMap(({ after }) => after)) write.sink = shownPath(write.sink, expansion);
-  return outcome === "failed" ? { messages, error: withShownPaths(describeError(error), expansion) } : { messages };
+  const { rows } = tracer;
+  for (const write of [...messages.flatMap(({ after }) => after), ...rows])
+    write.sink = shownPath(write.sink, expansion);
+  const report = hasTotals ? { messages, rows } : { messages };
+  return outcome === "failed" ? { ...report, error: withShownPaths(describeError(error), expansion) } : report;
+}
+
+/** Gives a step that computes totals one message at a time up to the limit, and tells the tracer when its rows begin. */
+function withTracedTotals(registry: Registry, tracer: Tracer): Registry {
+  return wrapStoringSteps(registry, ["totals"], (open) => async (source, config, context) => {
+    const limited = wrapConsumer(source, {
+      async receive(_, signal) {
+        const delivery = await source.receive(1, signal);
+        if (delivery.batch.length > 0) tracer.reachedTotals();
+        return delivery;
+      },
+    });
+    const step = await open(limited, config, context);
+
+    return wrapConsumer(step, {
+      async receive(max, signal) {
+        const delivery = await step.receive(max, signal);
+        if (delivery.batch.length > 0) tracer.beginRows();
+        return delivery;
+      },
+    });
+  });
 }
 
 interface DryRunObserver {
+  /** The source must end instead of reading another message. */
+  readonly isFull: boolean;
   /** Called with the messages of the source, before any middleware. */
   read(batch: MessageBatch): void;
   /** Called instead of the sink at `path`. */
@@ -124,6 +161,7 @@ function intercept({ name, definition }: Registered<EndpointDefinition>, observe
 function observed(inner: Consumer, observer: DryRunObserver | undefined): Consumer {
   return wrapConsumer(inner, {
     async receive(max, signal) {
+      if (observer?.isFull) throw endOfInput();
       const delivery = await inner.receive(max, signal);
       observer?.read(delivery.batch);
       return delivery;
@@ -147,7 +185,11 @@ const OUTCOMES = [
 
 /** Records what happens to each message of a route that processes one message at a time. */
 class Tracer implements DryRunObserver {
+  readonly rows: Trace["after"] = [];
+  isFull = false;
   private readonly traces: Trace[] = [];
+  private hasReachedTotals = false;
+  private isWritingRows = false;
   private readonly limit: number;
   private readonly counts: () => AccountingSnapshot;
   private readonly onLimit: () => void;
@@ -173,8 +215,19 @@ class Tracer implements DryRunObserver {
   }
 
   written(batch: MessageBatch, sink: string, type: string): void {
-    for (const message of batch)
-      this.current?.trace.after.push({ sink, type, message: toData(message, this.redactor) });
+    const writes = this.isWritingRows ? this.rows : this.current?.trace.after;
+    for (const message of batch) writes?.push({ sink, type, message: toData(message, this.redactor) });
+  }
+
+  /** The current message has passed the steps before the one that computes totals. */
+  reachedTotals(): void {
+    this.hasReachedTotals = true;
+  }
+
+  /** The input has ended, so the following writes belong to no single message. */
+  beginRows(): void {
+    this.finish();
+    this.isWritingRows = true;
   }
 
   /** Uses the first warning or error as the reason for the current message's outcome. */
@@ -190,6 +243,8 @@ class Tracer implements DryRunObserver {
       const outcome = OUTCOMES.find((key) => counts[key] > countsBefore[key]);
       const fallback = trace.after.length > 0 ? "delivered" : "pending";
       trace.outcome = outcome === "deadLettered" ? "dead-lettered" : (outcome ?? fallback);
+      if (outcome === "filtered" && this.hasReachedTotals) trace.outcome = "counted";
+      this.hasReachedTotals = false;
       this.current = undefined;
     }
     return this.traces;

@@ -2,6 +2,7 @@
 
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { letterFilePath } from "@mqb/core/unstable";
+import { totalsStepOf } from "./storing-steps.ts";
 
 /** Says what becomes of an invalid message, of one that fails transiently, and of one during an outage. */
 export function explainFailures(plan: RoutePlan): string[] {
@@ -91,7 +92,10 @@ function afterAttempts(plan: RoutePlan): string | undefined {
 }
 
 /** Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does. */
-function mayBeQueue({ input, order }: RoutePlan): boolean {
+function mayBeQueue(plan: RoutePlan): boolean {
+  if (totalsStepOf(plan)) return false;
+
+  const { input, order } = plan;
   const { listener, positions } = input.input;
   return order.scope === "none" && input.hints.scaling === "shared" && positions === "none" && !listener;
 }

@@ -1,4 +1,4 @@
-import { type ConfiguredRoute, shownPath, toDocument } from "@mqb/config";
+import { type ConfiguredRoute, shownPath, stepRouteOf, toDocument } from "@mqb/config";
 import {
   describeGuarantee,
   formatPath,
@@ -24,6 +24,7 @@ const stepSchema = z.object({
   kind: z.enum(["source", "middleware", "handler", "sink", "nested"]),
   text: z.string().describe("What a step or the handler does, or what kind of endpoint it is"),
   label: z.string().optional().describe("The address of an endpoint, such as `kafka://broker/orders`"),
+  details: z.array(z.string()).optional().describe("What a step does with its options in this route"),
 });
 type Step = Omit<z.output<typeof stepSchema>, "side">;
 
@@ -143,12 +144,15 @@ function explainPlan(
 }
 
 /** The last entry of a middleware list runs first. */
-function stepsOf({ input, handler, output, deadLetter }: RoutePlan): Step[] {
+function stepsOf(plan: RoutePlan): Step[] {
+  const { input, handler, output, deadLetter } = plan;
+  const detailsOf = (step: ResolvedMiddleware) =>
+    step.definition.commands?.explain?.(step.config, stepRouteOf(plan, step));
   return [
     ...endpointSteps(input, "source"),
-    ...input.middlewares.toReversed().flatMap(middlewareSteps),
+    ...input.middlewares.toReversed().flatMap((step) => middlewareSteps(step, detailsOf(step))),
     ...(handler ? [handlerStep(handler)] : []),
-    ...output.middlewares.toReversed().flatMap(middlewareSteps),
+    ...output.middlewares.toReversed().flatMap((step) => middlewareSteps(step)),
     ...endpointSteps(output, "sink"),
     ...(deadLetter ? endpointSteps(deadLetter, "nested") : []),
   ];
@@ -167,8 +171,12 @@ function handlerStep({ module, isBatch }: NonNullable<RoutePlan["handler"]>): St
   return { path: "handler", name: module?.file ?? "a function", kind: "handler", text };
 }
 
-function middlewareSteps({ name, path, definition, children }: ResolvedMiddleware): Step[] {
+function middlewareSteps(
+  { name, path, definition, children }: ResolvedMiddleware,
+  details?: readonly string[],
+): Step[] {
   const step: Step = { path: formatPath(path), name, kind: "middleware", text: definition.description };
+  if (details) step.details = [...details];
   return [step, ...children.map((child) => endpointStep(child, "nested"))];
 }
 

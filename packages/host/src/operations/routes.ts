@@ -1,6 +1,7 @@
 import { withShownPaths } from "@mqb/config";
 import type { ResolvedEndpoint, RouteLag, ScheduleStatus } from "@mqb/core";
 import { describeError, type EndpointStatus, orAborted } from "@mqb/core/plugin";
+import { storedRowsOf } from "@mqb/sdk/commands";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
 import { defineOperation, type Operation, type OperationContext, verbatim } from "../operation.ts";
@@ -8,6 +9,7 @@ import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
 import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMessageView } from "./messages.ts";
+import { totalsStepOf } from "./storing-steps.ts";
 
 const endpointSchema = z.object({
   type: z.string(),
@@ -79,6 +81,13 @@ export const routeSchema = z.object({
   paused: z.boolean(),
   role: z.enum(["leader", "standby", "paused"]).describe("A standby waits for another process to release the source"),
   lag: lagSchema.optional().describe("How far the route is behind its source, also while its target is down"),
+  stored: z
+    .object({
+      unsent_rows: z.number().describe("Rows that the target has not received yet, for all replicas together"),
+      read_until_ms: z.number().optional().describe("Every message that reached the source before this time is stored"),
+    })
+    .optional()
+    .describe("For a connected route with a step that stores rows, such as window"),
   healthy: z.boolean(),
   error: z.string().optional(),
   failure: locationSchema
@@ -157,6 +166,7 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
     ...details,
     tables: details?.tables?.map((one) => ({ ...one, copied_rows: one.copiedRows, estimated_rows: one.estimatedRows })),
   });
+  const stored = storedRowsOf(status.input);
   const elapsed = status.startedAt === undefined ? 0 : ((end?.at ?? clock.now()) - status.startedAt) / 1000;
   return {
     ...status,
@@ -167,6 +177,7 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
     average_messages_per_second: elapsed > 0 ? Math.round((counts.delivered + counts.replied) / elapsed) : 0,
     paused: route.paused,
     lag: status.lag && toLag(status.lag),
+    stored: stored && { unsent_rows: stored.unsent, read_until_ms: stored.readUntil },
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
     dead_letters_pending: supervisor.deadLetters.get(entry),
@@ -332,10 +343,12 @@ export const routeSend = defineOperation({
     const message = toMessage(data);
     const { id } = message;
     const result = await orAborted(route.inject(message), signal);
+    // A message that is added to totals counts as filtered too.
+    const isAmbiguous = result.settlement === "filtered" && totalsStepOf(route.plan) !== undefined;
     return {
       id,
       acknowledged: result.type !== "nack",
-      outcome: SEND_OUTCOMES[result.settlement ?? "unknown"],
+      outcome: isAmbiguous ? ("unknown" as const) : SEND_OUTCOMES[result.settlement ?? "unknown"],
       ...((result.type === "nack" || result.type === "reject") && { error: describeError(result.error ?? "nacked") }),
       ...(result.type === "reply" && { reply: toData(result.message, redactor) }),
     };

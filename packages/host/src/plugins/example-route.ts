@@ -10,6 +10,7 @@ import { type Field, fieldsOf, rootAnnotation } from "./fields.ts";
 
 const SOURCE = "in.jsonl";
 const TARGET = "out.jsonl";
+const LETTERS = "late.jsonl";
 const LISTENER = "http://0.0.0.0:8080";
 /** A collection whose JSON is longer than this is written on several lines. */
 const MAX_INLINE_LENGTH = 70;
@@ -45,6 +46,8 @@ export function endpointExample(type: string, definition: EndpointDefinition, sc
 export function middlewareExample(name: string, { schema, commands, input }: MiddlewareDefinition): string {
   const [options] = examplesOf(jsonSchemaOf(schema) ?? {});
   const steps = [isEmpty(options) ? name : { [name]: options }];
+  // A message can come too late for its totals, so such a route needs a place for it.
+  if (commands?.stores === "totals") return toYaml({ from: SOURCE, steps, to: TARGET, dead_letter: LETTERS });
   if (commands?.role !== "codec") return toYaml({ from: SOURCE, steps, to: TARGET });
 
   // A codec belongs to one end. A `file:` URI holds whole messages, so their payloads can be binary.

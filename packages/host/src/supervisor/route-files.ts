@@ -5,6 +5,7 @@ import type { ConfiguredRoute } from "@mqb/config";
 import { isMap, type Registry } from "@mqb/core";
 import { readTls, type TlsConfig } from "@mqb/net";
 import { filesNamedBy } from "../configuration/references.ts";
+import { hasListener } from "../configuration/plan.ts";
 import { versionOf, type WatchedFile } from "./file-watcher.ts";
 
 const MAX_HASHED_BYTES = 1024 * 1024;
@@ -51,7 +52,7 @@ export class RouteFiles {
     // The handler is omitted, because a change to a file must not make a running process load code.
     for (const route of [config, expansion?.config].filter(isMap)) {
       for (const key of ["output", "to", "steps", "dead_letter"]) visit(route[key], "", false);
-      for (const key of ["input", "from"]) visit(route[key], "", plan.input.input.listener);
+      for (const key of ["input", "from"]) visit(route[key], "", hasListener(plan));
     }
   }
 

@@ -14,6 +14,7 @@ import {
   loadRunnable,
   protectConfiguration,
 } from "../configuration/load.ts";
+import { hasListener } from "../configuration/plan.ts";
 import type { HostContext } from "../context.ts";
 import { hostErrors } from "../errors.ts";
 import { announceRoutes } from "../instances/announce.ts";
@@ -299,7 +300,7 @@ export class Supervisor {
   probe(path: Parameters<typeof probe>[0]): ReturnType<typeof probe> {
     const { routes, hasStarted } = this.current;
     const all = this.activeRoutes();
-    const listeners = all.filter(({ plan }) => plan.input.input.listener).map(({ name }) => name);
+    const listeners = all.filter(({ plan }) => hasListener(plan)).map(({ name }) => name);
     const phase = hasStarted ? "running" : "starting";
     const statuses = all.map((route) => route.status());
     return probe(path, statuses, {

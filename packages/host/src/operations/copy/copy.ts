@@ -1,6 +1,7 @@
 import { coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
 import { codeOf, describeError, kindOf, type Logger, MqbError, onAbort, orAborted, sleep } from "@mqb/core/plugin";
 import * as z from "zod";
+import { hasListener } from "../../configuration/plan.ts";
 import { errorChain, hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
 import { countsOf, countsSchema, describeCounts } from "./counts.ts";
@@ -8,6 +9,7 @@ import { overwriting } from "./files.ts";
 import { type CopyInput, copyInput } from "./input.ts";
 import { COPY_ROUTE, type PreparedCopy, prepareCopy } from "./prepare.ts";
 import { checkpointOf } from "./resume.ts";
+import { countingRows } from "./totals.ts";
 
 const WAIT_POLL_MS = 250;
 const DROP_POLL_MS = 100;
@@ -45,8 +47,9 @@ export const copy = defineOperation({
     for (const warning of prepared.warnings) log.warn(warning);
 
     const started = context.clock.monotonic();
-    const result = await runCopy(prepared, input, log, context);
-    const counts = countsOf(result.accounting);
+    const totals = countingRows(prepared);
+    const result = await runCopy({ ...prepared, registry: totals.registry }, input, log, context);
+    const counts = countsOf(result.accounting, totals.rows());
     const summary = { ...counts, elapsed_ms: context.clock.monotonic() - started, uses_stdout: prepared.usesStdout };
     const rows = describeCounts(counts);
     if (prepared.usesStdout && isBrokenPipe(result.error)) {
@@ -134,7 +137,7 @@ async function runCopy(
   if (onProgress) scheduleProgress();
   const ended = new AbortController();
   // A listener reports the error to the sender, and one sender must not end it.
-  if (!prepared.draining && !prepared.plan.input.input.listener && !route_defaults)
+  if (!prepared.draining && !hasListener(prepared.plan) && !route_defaults)
     void stopAtDrop(route, context, ended.signal);
   try {
     let result = await runToEnd(route, prepared.overwrites, context);

@@ -2,6 +2,7 @@ import type { CopyOptions, Expansion } from "@mqb/config";
 import type { RoutePlan } from "@mqb/core";
 import { isMqbError } from "@mqb/core/plugin";
 import type { CopySource } from "@mqb/sdk/commands";
+import { hasListener } from "../../configuration/plan.ts";
 import { hostErrors } from "../../errors.ts";
 import type { Notice } from "../../operation.ts";
 import type { CopyInput } from "./input.ts";
@@ -92,10 +93,9 @@ export function checkConsuming(
 }
 
 /** What the copy changes in its source, or `undefined` if it changes nothing there. */
-export function effectOf({ input }: RoutePlan, source: CopySource | undefined): string | undefined {
-  const { advances, listener } = input.input!;
-  if (!advances || source?.effect === false) return undefined;
-  return source?.effect ?? (listener ? undefined : DEFAULT_EFFECT);
+export function effectOf(plan: RoutePlan, source: CopySource | undefined): string | undefined {
+  if (!plan.input.input.advances || source?.effect === false) return undefined;
+  return source?.effect ?? (hasListener(plan) ? undefined : DEFAULT_EFFECT);
 }
 
 /**
@@ -115,8 +115,8 @@ export function noticesOf(
     notices.push({ text: `this copy ${effect}${alternative}` });
   }
   notices.push(...ofEndpoints.map((text) => ({ text })));
-  const { listener, isPipe } = plan.input.input;
-  if (source && !plan.options.exitOnEmpty && options.drain === undefined && !listener && !isPipe)
+  const { isPipe } = plan.input.input;
+  if (source && !plan.options.exitOnEmpty && options.drain === undefined && !hasListener(plan) && !isPipe)
     notices.push({ text: `this copy runs until you stop it; --drain ends at ${source.ends}`, isHint: true });
   return notices;
 }

@@ -150,7 +150,7 @@ function validate(
   const isExpanded = !input.route_defaults;
   const { config, checked } = checkWithDefaults(registry, COPY_ROUTE, expansion.config, DEFAULTS);
   const { plan } = checked;
-  const lints = plan ? lintRoute({ name: COPY_ROUTE, config: expansion.linted, plan, isExpanded }) : [];
+  const lints = plan ? lintRoute({ name: COPY_ROUTE, config: expansion.linted, plan, isExpanded, isCopy: true }) : [];
   const errors = [...checked.problems, ...lints].filter(
     (problem) => problem.level === "error" || (isExpanded && isIgnoredOption(problem)),
   );

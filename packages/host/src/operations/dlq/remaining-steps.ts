@@ -9,6 +9,7 @@ import {
   stepsBefore,
 } from "@mqb/core/unstable";
 import { DEAD_LETTER } from "@mqb/sdk/commands";
+import { computesTotals } from "../storing-steps.ts";
 import { type Capture, ROUTE_CAPTURE } from "./queue.ts";
 
 const NO_SOURCE_METADATA = "reads metadata of the source that was not stored with it";
@@ -60,6 +61,10 @@ export function remainingSteps(metadata: Metadata, plan: RoutePlan, capture: Cap
     return `the target ${NO_SOURCE_METADATA}; ${remedy}`;
 
   const remaining = steps.slice(progress.passed.length);
+  const totals = remaining.find((step) => step.kind === "middleware" && computesTotals(step.middleware));
+  if (totals)
+    return `${nameOf(totals)} has not counted it, and a replay cannot add to totals; correct its row in the target, and then discard the letter`;
+
   for (const step of remaining) {
     const obstacle = obstacleOf(step, hasSourceMetadata, isOfRoute);
     if (obstacle) return `it has not passed ${nameOf(step)}, which ${obstacle}; ${remedy}`;

@@ -10,6 +10,7 @@ import {
   type Outcome,
 } from "@mqb/core/plugin";
 import { memoryStore } from "@mqb/state";
+import { wrapStoringSteps } from "../storing-steps.ts";
 
 /** Stands in for the systems of a route. */
 export interface TestDouble {
@@ -22,7 +23,12 @@ export interface TestDouble {
 /** Wraps a registry so that no source, sink or state store is opened. Endpoints that only route messages are kept. */
 export function testRegistry(registry: Registry, double: TestDouble): Registry {
   return {
-    ...registry,
+    // These steps open their stores themselves, and use a temporary one in a read-only context.
+    ...wrapStoringSteps(
+      registry,
+      ["messages", "totals"],
+      (open) => (source, config, context) => open(source, config, { ...context, readOnly: true }),
+    ),
     endpoint(name) {
       const found = registry.endpoint(name);
       return found && { ...found, definition: replace(found.definition, double) };
