@@ -2581,9 +2581,18 @@ importers:
       '@mqb/prometheus':
         specifier: workspace:*
         version: link:../../packages/prometheus
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../../plugins/sqlite
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
       '@nestjs/common':
         specifier: 'catalog:'
         version: 11.2.14(reflect-metadata@0.2.2)(rxjs@7.8.2)
@@ -3080,6 +3089,9 @@ importers:
       '@mqb/websocket':
         specifier: workspace:*
         version: link:../../plugins/websocket
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
       '@mqb/zeromq':
         specifier: workspace:*
         version: link:../../plugins/zeromq

@@ -35,6 +35,7 @@ import standard from "@mqb/standard";
 import transform from "@mqb/transform";
 import verify from "@mqb/verify";
 import websocket from "@mqb/websocket";
+import window from "@mqb/window";
 import zeromq from "@mqb/zeromq";
 
 /** Every plugin of the repository. */
@@ -75,5 +76,6 @@ export const plugins: readonly Plugin[] = [
   transform,
   verify,
   websocket,
+  window,
   zeromq,
 ];

@@ -115,6 +115,8 @@ const REPLAY_SAFE: Readonly<Record<string, Case>> = {
   unpack: { config: {} },
 };
 const NEVER_SAFE = ["last", "pack", "weak_join"];
+/** They are safe only with the positions of a log or a cursor, so their own tests replay those. */
+const NEED_POSITIONS = ["window"];
 /** For each middleware that decodes, the one that encodes. */
 const ENCODERS: Readonly<Record<string, string>> = {
   compression: "compression",
@@ -127,7 +129,9 @@ const ENCODERS: Readonly<Record<string, string>> = {
 describe("a middleware that is safe to replay", () => {
   it("is listed here, for every plugin", async () => {
     expect(plugins).toHaveLength((await readdir(new URL("../../../plugins", import.meta.url))).length);
-    expect([...Object.keys(REPLAY_SAFE), ...NEVER_SAFE].sort()).toEqual([...registry.names("middleware")].sort());
+    expect([...Object.keys(REPLAY_SAFE), ...NEVER_SAFE, ...NEED_POSITIONS].sort()).toEqual(
+      [...registry.names("middleware")].sort(),
+    );
   });
 
   const cases = Object.entries(REPLAY_SAFE).flatMap(([name, one]) =>

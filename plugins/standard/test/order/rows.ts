@@ -50,8 +50,8 @@ export const ROWS: Readonly<Record<string, Row>> = {
   weak_join: { config: { group_by: "n", expected_count: 1, timeout_ms: 60_000 } },
 };
 
-/** Middlewares without a row, because the test message passes them only with a server, in another format or in a drain. */
-export const NEEDS_SERVER = ["debezium", "last", "schema_registry"];
+/** Middlewares without a row, because the test message passes them only with a server, in another format, in a drain or as a total. */
+export const NEEDS_SERVER = ["debezium", "last", "schema_registry", "window"];
 
 const NEEDS_ORIGINAL_JSON = ["edit", "flatten", "parse", "split"];
 const REPLACES_PAYLOAD = ["compression", "encryption", "lookup", "pack", "transform", "unpack", "weak_join"];
