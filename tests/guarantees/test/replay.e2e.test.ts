@@ -164,6 +164,7 @@ describe("an endpoint", () => {
     here: ["sqlx", "file", "object_store", "fanout", "switch", "ref"],
     "replay.integration.test.ts": ["mongodb", "meilisearch"],
     "the conformance suite of @mqb/http-bulk": ["elasticsearch", "typesense", "qdrant"],
+    "key.integration.test.ts of @mqb/clickhouse": ["clickhouse"],
     "transactional.integration.test.ts of @mqb/kafka": ["kafka"],
   };
 
