@@ -2,7 +2,9 @@ import { existsSync, readdirSync } from "node:fs";
 import { eventually, freePort, TempDir } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { sqliteDatabase } from "./databases.ts";
-import { createShell, type Shell } from "./shell.ts";
+import { createShell, recipe, type Shell } from "./shell.ts";
+
+const documented = recipe("routes/steps/window");
 
 const READINGS = [
   { id: 1, at: "2026-01-01T00:00:01Z", sensor: "a", reading: 1 },
@@ -43,6 +45,21 @@ async function outputOf(command: string, changes: object): Promise<string> {
 }
 
 describe("a copy", () => {
+  it("of the guide and of mqb describe writes one row per sensor and minute", async () => {
+    const { dir, succeed } = await createShell();
+    const records = READINGS.map(({ at, sensor, reading }) => `${at},${sensor},${reading}\n`);
+    await dir.write("readings.csv", `measured_at,sensor,reading\n${records.join("")}`);
+
+    await succeed(documented("readings.csv"));
+    expect((await dir.read("per-minute.csv")).split("\n")).toEqual([
+      "window_start,sensor,n,mean",
+      "2026-01-01T00:00:00Z,a,2,2.0",
+      "2026-01-01T00:00:00Z,b,1,5.0",
+      "2026-01-01T00:01:00Z,a,1,7.0",
+      "",
+    ]);
+  });
+
   it.each([
     ["a file", `mqb copy 'in.jsonl|${IN_URI}' out.jsonl`],
     ["a file, with the step at the target", `mqb copy in.jsonl 'out.jsonl|${IN_URI}'`],
@@ -61,18 +78,17 @@ describe("a copy", () => {
     await expect.poll(() => running.stdout, { timeout: 60_000 }).toBe(`${ROWS.join("\n")}\n`);
   });
 
-  it("is not ended by an invalid request to its listener", async () => {
+  it("does not confirm a request that it cannot count", async () => {
     const shell = await withRoute();
     const url = `http://127.0.0.1:${await freePort()}/`;
-    const running = shell.start(`mqb copy '${url}?listen=true|${IN_URI}&grace=10ms' -`);
+    const running = shell.start(`mqb copy '${url}?listen=true|${IN_URI}&grace=10ms&store=memory:' -`);
     const isListening = () => fetch(url, { method: "HEAD" }).then(Boolean, () => false);
     await expect.poll(isListening, { timeout: 60_000 }).toBe(true);
     const post = async (body: object) => (await fetch(url, { method: "POST", body: JSON.stringify(body) })).ok;
 
-    expect(await post({ at: "soon" })).toBe(false);
     expect(await post(READINGS[3]!)).toBe(true);
     await expect.poll(() => running.stdout, { timeout: 60_000 }).toBe(`${ROWS[2]}\n`);
-    expect(await post({ ...READINGS[3], at: new Date() })).toBe(true);
+    expect(await post({ at: "soon" })).toBe(false);
   });
 
   it("applies --filter to the messages and --fields to the rows", async () => {
@@ -88,6 +104,7 @@ describe("a copy", () => {
 
   it.each([
     ["consumes a queue", `'${RABBITMQ}|${IN_URI}' out.jsonl`],
+    ["confirms requests", `'http://127.0.0.1:0?listen=true|${IN_URI}' out.jsonl`],
     ["has a position", `'${KAFKA}|${IN_URI}' out.jsonl --resume`],
   ])("asks for a store in the syntax of a URI if it %s", async (_, args) => {
     const output = await outputOf(`mqb copy ${args}`, {});

@@ -29,7 +29,7 @@ import { orderNotices, placeSteps } from "./order.ts";
 import { parseRoute } from "./parse.ts";
 import { flagsOfRoute, replayNotices, restartWarnings, type ResumeKind, withPosition } from "./position.ts";
 import { resolveShortNames } from "./short-names.ts";
-import { withStores } from "./stores.ts";
+import { beforeStores, withStores } from "./stores.ts";
 import { withLastStep } from "./traits.ts";
 import { LocatedError, located, type RouteTree, type Scope } from "./tree.ts";
 
@@ -153,6 +153,8 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   tree = withStores(tree, { isDrain, deletes: described?.deletes === true, copyId: copyIdOf }, scope);
 
   const input = capabilitiesOf(tree.source, isDrain, scope);
+  const unstored = beforeStores(tree.source);
+  const origin = unstored === tree.source ? input : capabilitiesOf(unstored, isDrain, scope);
   const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
     tree = withRowSplit(tree, described, input, scope);
@@ -162,7 +164,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   if (!routeDefaults) tree = withInputDefaults(tree, input);
 
   const defaults = {
-    on_error: !copy || (input && cannotRepeat(input)) ? "fail" : undefined,
+    on_error: !copy || (origin && cannotRepeat(origin)) ? "fail" : undefined,
     max_attempts: input && !routeDefaults ? attemptsWithoutRedelivery(tree, input, draining) : undefined,
     exit_on_empty: options["schedule"] == null ? draining : undefined,
     drain_end: routeDefaults ? "empty" : "backlog",

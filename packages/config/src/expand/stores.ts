@@ -9,7 +9,7 @@ import type { StoreRequest } from "@mqb/sdk/commands";
 import { routeFolder } from "@mqb/sdk/unstable";
 import { capabilitiesOf } from "./declarations.ts";
 import { routeCheckpoint } from "./position.ts";
-import { located, optionsOf, type RouteTree, type Scope, type Step } from "./tree.ts";
+import { type Endpoint, located, optionsOf, type RouteTree, type Scope, type Step } from "./tree.ts";
 
 export interface Lifecycle {
   readonly isDrain: boolean;
@@ -44,6 +44,12 @@ export function withStores(tree: RouteTree, { isDrain, deletes, copyId }: Lifecy
     steps.push({ ...step, config: located(step.configPath, () => withStore(step.config, request)) });
   }
   return { ...tree, source: { ...source, steps } };
+}
+
+/** The source with only the steps before the first one that stores messages, which hides how the source treats failures. */
+export function beforeStores(source: Endpoint): Endpoint {
+  const index = source.steps.findIndex(({ definition }) => definition?.commands?.stores !== undefined);
+  return index < 0 ? source : { ...source, steps: source.steps.slice(0, index) };
 }
 
 /** Whether the next run gets the messages that this one has not acknowledged, and only those. */

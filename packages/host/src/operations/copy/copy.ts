@@ -1,7 +1,6 @@
 import { coreErrors, createBridge, type Route, type RouteResult } from "@mqb/core";
 import { codeOf, describeError, kindOf, type Logger, MqbError, onAbort, orAborted, sleep } from "@mqb/core/plugin";
 import * as z from "zod";
-import { hasListener } from "../../configuration/plan.ts";
 import { errorChain, hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
 import { countsOf, countsSchema, describeCounts } from "./counts.ts";
@@ -137,7 +136,7 @@ async function runCopy(
   if (onProgress) scheduleProgress();
   const ended = new AbortController();
   // A listener reports the error to the sender, and one sender must not end it.
-  if (!prepared.draining && !hasListener(prepared.plan) && !route_defaults)
+  if (!prepared.draining && !prepared.plan.input.input.listener && !route_defaults)
     void stopAtDrop(route, context, ended.signal);
   try {
     let result = await runToEnd(route, prepared.overwrites, context);
