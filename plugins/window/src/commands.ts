@@ -14,7 +14,8 @@ export const commands: MiddlewareCommands = {
   examples: [
     {
       description: "Count the readings of each sensor per minute, and average them",
-      command: "mqb copy 'readings.csv|window?every=1m&time=at&key=sensor&fields.n=count&fields.mean=mean(reading)' -",
+      command:
+        "mqb copy 'readings.csv|window?every=1m&time=measured_at&key=sensor&fields.n=count&fields.mean=mean(reading)' per-minute.csv",
     },
   ],
   stores: "totals",

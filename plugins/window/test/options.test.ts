@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import standard from "@mqb/standard";
 import { expect, it } from "vitest";
 import { windowSchema } from "../src/config.ts";
-import { keepMsOf } from "../src/definition.ts";
+import { keepMsOf } from "../src/keep.ts";
 import plugin from "../src/index.ts";
 import { planOf } from "../src/plan.ts";
 
