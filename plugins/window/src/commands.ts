@@ -1,6 +1,6 @@
-import { type Diagnostic, diagnosticOf, type FindService, type MqbError, storeScheme } from "@mqb/sdk";
+import { type CheckContext, type Diagnostic, diagnosticOf, type MqbError } from "@mqb/sdk";
 import type { MiddlewareCommands, StepRoute, StoreRequest } from "@mqb/sdk/commands";
-import { isTemporaryStore, withDefaultTable } from "@mqb/sql/due";
+import { isDatabase, isTemporaryStore, withDefaultTable } from "@mqb/sql/due";
 import type { WindowSettings } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
 import { keepMsOf } from "./keep.ts";
@@ -31,16 +31,12 @@ export const commands: MiddlewareCommands = {
 };
 
 /** Reports a `store` that is missing, or is no SQL database. */
-export function checkStore({ store }: WindowSettings, service: FindService): Diagnostic[] {
+export function checkStore({ store }: WindowSettings, service: CheckContext["service"]): Diagnostic[] {
   if (store == null) return [diagnosticOf([], missingStore(false))];
   if (isTemporaryStore(store) || isDatabase(store, service)) return [];
 
   const hint = "write sqlite:PATH for a file, or the URL of a PostgreSQL or MySQL database whose plugin is installed";
   return [diagnosticOf(["store"], invalidConfig("store is not the URL of a SQL database", hint))];
-}
-
-function isDatabase(store: string, service: FindService): boolean {
-  return service(`sql:${storeScheme(store)}`) !== undefined;
 }
 
 /** The error for a window without `store`. The hint of a copy has the syntax of a URI. */

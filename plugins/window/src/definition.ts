@@ -7,7 +7,7 @@ import {
   type MessageEffects,
   type MessagePart,
 } from "@mqb/sdk";
-import { type ColumnDescription, type TableDescription } from "@mqb/sdk/tables";
+import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
 import { declareFieldUses } from "@mqb/sdk/unstable";
 import { isTemporaryStore } from "@mqb/sql/due";
 import { checkStore, commands } from "./commands.ts";

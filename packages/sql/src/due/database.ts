@@ -23,6 +23,11 @@ export function isTemporaryStore(url: string, { readOnly }: Pick<OpenContext, "r
   return readOnly === true || storeScheme(url) === "memory";
 }
 
+/** Whether an installed driver has the scheme of a step's `store`. */
+export function isDatabase(url: string, service: FindService): boolean {
+  return service(`sql:${storeScheme(url)}`) !== undefined;
+}
+
 /**
  * Adds the default table to the URL of a step's `store`, unless it names one.
  * @param owner The name of the route, or of a copy's position.

@@ -4,7 +4,7 @@
  */
 
 export { type DueRows, withDueRows } from "./consumer.ts";
-export { isTemporaryStore, withDefaultTable } from "./database.ts";
+export { isDatabase, isTemporaryStore, withDefaultTable } from "./database.ts";
 export { type DueLayout, type DueRow, MAX_ID_LENGTH, UNCLAIMED } from "./layout.ts";
 export { DueTable } from "./table.ts";
 export { CLAIM_MS, type DueTransaction } from "./transaction.ts";
