@@ -29,7 +29,7 @@ import { orderNotices, placeSteps } from "./order.ts";
 import { parseRoute } from "./parse.ts";
 import { flagsOfRoute, replayNotices, restartWarnings, type ResumeKind, withPosition } from "./position.ts";
 import { resolveShortNames } from "./short-names.ts";
-import { beforeStores, withStores } from "./stores.ts";
+import { capabilitiesBeforeStores, withStores } from "./stores.ts";
 import { withLastStep } from "./traits.ts";
 import { LocatedError, located, type RouteTree, type Scope } from "./tree.ts";
 
@@ -153,8 +153,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   tree = withStores(tree, { isDrain, deletes: described?.deletes === true, copyId: copyIdOf }, scope);
 
   const input = capabilitiesOf(tree.source, isDrain, scope);
-  const unstored = beforeStores(tree.source);
-  const origin = unstored === tree.source ? input : capabilitiesOf(unstored, isDrain, scope);
+  const origin = capabilitiesBeforeStores(tree.source, isDrain, scope) ?? input;
   const draining = flags.drain ?? (isRefresh ? !input?.mirrors : endsByItself);
   if (input && !routeDefaults) {
     tree = withRowSplit(tree, described, input, scope);
@@ -164,7 +163,7 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   if (!routeDefaults) tree = withInputDefaults(tree, input);
 
   const defaults = {
-    on_error: !copy || (origin && cannotRepeat(origin)) ? "fail" : undefined,
+    on_error: !copy || cannotRepeat(origin) ? "fail" : undefined,
     max_attempts: input && !routeDefaults ? attemptsWithoutRedelivery(tree, input, draining) : undefined,
     exit_on_empty: options["schedule"] == null ? draining : undefined,
     drain_end: routeDefaults ? "empty" : "backlog",
@@ -196,8 +195,8 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
  * Whether a message that a copy drops would be missing from every later run as well. A source that retains nothing once the
  * process has ended is excluded, because stopping would lose the message and those after it.
  */
-function cannotRepeat({ advances, redelivery, listener }: InputCapabilities): boolean {
-  return advances && (redelivery === "durable" || listener);
+function cannotRepeat(input: InputCapabilities | undefined): boolean {
+  return input?.advances === true && (input.redelivery === "durable" || input.listener);
 }
 
 /**

@@ -46,10 +46,17 @@ export function withStores(tree: RouteTree, { isDrain, deletes, copyId }: Lifecy
   return { ...tree, source: { ...source, steps } };
 }
 
-/** The source with only the steps before the first one that stores messages, which hides how the source treats failures. */
-export function beforeStores(source: Endpoint): Endpoint {
+/**
+ * The capabilities below the first step that stores messages, which hides how the source treats failures.
+ * @returns `undefined` if there is no such step.
+ */
+export function capabilitiesBeforeStores(
+  source: Endpoint,
+  isDrain: boolean,
+  scope: Scope,
+): InputCapabilities | undefined {
   const index = source.steps.findIndex(({ definition }) => definition?.commands?.stores !== undefined);
-  return index < 0 ? source : { ...source, steps: source.steps.slice(0, index) };
+  return index < 0 ? undefined : capabilitiesOf({ ...source, steps: source.steps.slice(0, index) }, isDrain, scope);
 }
 
 /** Whether the next run gets the messages that this one has not acknowledged, and only those. */
