@@ -48,7 +48,7 @@ it("keeps the rows of a short route in its folder", async () => {
 
 it.each([
   ["sqlite:shop.db?table=readings&cursor_column=id", []],
-  ["in.jsonl", ['after a crash, unacknowledged messages are replayed, and "tally" counts them again']],
+  ["in.jsonl", ['"tally" gets no positions from the source, so it counts them again']],
 ])("logs the hazard of a step that stores positions only if they do not reach it: %s", (from, expected) => {
   const tally = {
     description: "Counts messages",
@@ -66,7 +66,5 @@ it.each([
     steps: [{ tally: {} }],
     to: "out.jsonl",
   } as never);
-  expect(lines.filter((line) => line.includes("replayed"))).toEqual(
-    expected.map((line) => expect.stringContaining(line)),
-  );
+  expect(lines.filter((line) => line.includes("tally"))).toEqual(expected.map((line) => expect.stringContaining(line)));
 });

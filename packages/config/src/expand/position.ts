@@ -132,10 +132,12 @@ export function replayNotices(tree: RouteTree, config: unknown, { route, overwri
   return stepsOf(tree).flatMap((step) => {
     const { hazard, storesPositions } = effectsOf(step, scope) ?? {};
     if (!hazard || step.definition?.commands?.explain) return [];
-    if (storesPositions && getsPositions(step, tree, config, scope)) return [];
 
-    const cause = storesPositions ? "a crash" : "a crash or a failed write";
-    return `after ${cause}, unacknowledged messages are replayed, and "${step.name}" ${hazard.reason}`;
+    const { name } = step;
+    if (!storesPositions)
+      return `after a crash or a failed write, unacknowledged messages are replayed, and "${name}" ${hazard.reason}`;
+    if (getsPositions(step, tree, config, scope)) return [];
+    return `"${name}" gets no positions from the source, so it ${hazard.reason}`;
   });
 }
 
