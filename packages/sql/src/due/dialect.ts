@@ -18,6 +18,8 @@ export interface DueDialect {
   readonly tableOptions: string;
   /** Follows a SELECT, and locks its row until the transaction ends. */
   readonly lockClause: string;
+  /** A table expression that reads its one parameter, a JSON array of objects, as rows of `table`. Default: VALUES. */
+  jsonRows?(table: string): string;
   /** Follows an INSERT, and makes it replace these columns of a row that has the same `id`. */
   upsertClause(columns: readonly string[]): string;
 }

@@ -1,5 +1,6 @@
 import type { StoredFormat } from "@mqb/sdk";
 import type { SqlValue } from "../contract/database.ts";
+import { placeholders } from "../state/batches.ts";
 import type { DueDialect } from "./dialect.ts";
 
 /** The columns that every row has. Times are Unix milliseconds. */
@@ -63,22 +64,22 @@ export class DueSql<Row extends DueRow> {
     return `CREATE TABLE IF NOT EXISTS ${this.table} (${all.join(", ")}, UNIQUE (claimed_until, due_at, id)) ${tableOptions}`;
   }
 
-  upsert(rows: number): string {
-    const { names } = this;
-    const row = `(${names.map(() => "?").join(", ")})`;
-    const values = new Array<string>(rows).fill(row).join(", ");
-    return `INSERT INTO ${this.table} (${names.join(", ")}) VALUES ${values} ${this.dialect.upsertClause(names.slice(1))}`;
-  }
+  /** Returns the statement that inserts or replaces rows, and its parameters. */
+  upsert(rows: readonly Row[]): [sql: string, values: SqlValue[]] {
+    const { names, table, dialect } = this;
+    const list = names.join(", ");
+    const insert = (source: string): string =>
+      `INSERT INTO ${table} (${list}) ${source} ${dialect.upsertClause(names.slice(1))}`;
+    if (dialect.jsonRows) return [insert(`SELECT ${list} FROM ${dialect.jsonRows(table)}`), [JSON.stringify(rows)]];
 
-  encode(rows: readonly Row[]): SqlValue[] {
     const values: SqlValue[] = [];
     for (const row of rows) {
-      for (const name of this.names) {
+      for (const name of names) {
         const value = row[name as keyof Row] as string | number;
         values.push(typeof value === "number" ? BigInt(value) : value);
       }
     }
-    return values;
+    return [insert(`VALUES ${placeholders(rows, `(${placeholders(names)})`)}`), values];
   }
 
   decode(values: readonly SqlValue[]): Row {

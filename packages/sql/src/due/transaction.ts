@@ -45,7 +45,7 @@ export class DueTransaction<Row extends DueRow, Header> {
 
   /** Inserts or replaces rows. */
   async put(rows: readonly Row[]): Promise<void> {
-    for (const chunk of chunks(rows)) await this.execute(this.sql.upsert(chunk.length), this.sql.encode(chunk));
+    for (const chunk of chunks(rows)) await this.execute(...this.sql.upsert(chunk));
   }
 
   async delete(ids: readonly string[]): Promise<void> {

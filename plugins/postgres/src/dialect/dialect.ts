@@ -43,7 +43,12 @@ export const dialect: Dialect = {
   visibleTables: VISIBLE_TABLES,
   reconcileSequences,
   positionLocks,
-  dueRows: { ...STANDARD_DUE_DIALECT, idType: 'TEXT COLLATE "C"', lockClause: "FOR UPDATE" },
+  dueRows: {
+    ...STANDARD_DUE_DIALECT,
+    idType: 'TEXT COLLATE "C"',
+    lockClause: "FOR UPDATE",
+    jsonRows: (table) => `json_populate_recordset(NULL::${table}, ?)`,
+  },
   listForeignKeys,
   listReferences,
   catalog,
