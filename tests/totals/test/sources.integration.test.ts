@@ -89,6 +89,18 @@ it("follows a file with the default store, and is not held up by an incomplete l
   await expect.poll(() => linesOf(project.read("out.jsonl")), PATIENT).toEqual(groupBy(all));
 });
 
+it("does not call the counts exact if a cursor's rows cannot be told apart", async () => {
+  const [project, database] = [await createProject(), await createDatabase()];
+  await database.query("CREATE TABLE readings AS SELECT now() - interval '1 hour' AS at, 's' AS sensor, 1 AS value");
+  const from = `${database.url}?table=readings&cursor_column=at`;
+  await project.configure({ r: { from, steps: [{ window: WINDOW }], to: "out.jsonl", on_error: "drop" } });
+
+  const { output } = await project.succeed("run", "--drain");
+
+  expect(output).toContain("a crash counts the unacknowledged messages again");
+  expect(project.read("out.jsonl")).toMatchObject([{ n: 1 }]);
+});
+
 it("counts a JetStream message once after kill -9", async () => {
   const [project, database] = [await createProject(), await createDatabase()];
   const name = uniqueName();

@@ -123,7 +123,7 @@ function planOf(
   });
   const keyTemplate = typeof written?.key === "string" ? written.key : "";
   checkKeyReferences(keyTemplate, input.scheme, received, problems.at("handler", "key"));
-  const storedPositions = checkStoredPositions({ input, output }, sinks, steps, problems);
+  const storedPositions = checkStoredPositions({ input, output, requiredDelivery }, sinks, steps, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
     const { code, message, hint } = coreErrors.GUARANTEE({ required: requiredDelivery, ...guarantee });

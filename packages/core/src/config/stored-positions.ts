@@ -24,7 +24,7 @@ const EARLY_ACK: ReplayHazard = {
  * @returns `undefined` if nothing stores positions.
  */
 export function checkStoredPositions(
-  { input, output }: { readonly input: ResolvedEndpoint; readonly output: ResolvedEndpoint },
+  { input, output, requiredDelivery }: Record<"input" | "output", ResolvedEndpoint> & { requiredDelivery: unknown },
   sinks: readonly ReachedSink[],
   reachedSteps: readonly ResolvedMiddleware[],
   problems: Problems,
@@ -41,11 +41,13 @@ export function checkStoredPositions(
     const message = `${stores.requiredBy} of "${endpoint.scheme}" needs the source position of each message, but ${loss.reason}`;
     problems.at(...endpoint.configPath).error("MQB_CONFIG_NO_POSITION", message, loss.remedy);
   }
-  const isRequired = sinks.some(({ endpoint }) => endpoint.output!.storesPositions?.requiredBy !== undefined);
   const usable = reachedSteps.filter(({ below }) =>
     "redelivery" in below ? below.redelivery === "durable" : acksLate,
   );
   if (losses.length === 0 && usable.length === 0) return undefined;
+  const isRequired =
+    sinks.some(({ endpoint }) => endpoint.output!.storesPositions?.requiredBy !== undefined) ||
+    (usable.length > 0 && requiredDelivery === "effectively_once");
   const steps = new Set(usable.map(({ path }) => formatPath(path)));
   return { isIntact: losses.length > 0 && !losses.some(Boolean), isRequired, steps };
 }

@@ -9,8 +9,8 @@ export interface PositionLink {
    * Otherwise it sets `NO_POSITIONS` on its batches.
    */
   readonly isRequired: boolean;
-  /** The config paths of the steps with `MessageEffects.storesPositions` that may skip messages, because the positions reach them. */
-  readonly steps?: ReadonlySet<string> | undefined;
+  /** The paths of the steps with `storesPositions` that the positions reach. A source that finds it has none clears it. */
+  steps?: ReadonlySet<string> | undefined;
   /**
    * The partition of an input that allows only one reader, set by `fencePredecessor`. Sinks also check its epoch when
    * they write messages that have no position.

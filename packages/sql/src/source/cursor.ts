@@ -78,9 +78,10 @@ async function openCursor(
   const hasOffsets =
     partition && info && (context.acks.positionLink?.isRequired || hasReliableOffsets({ ...cursor, info }));
   const offsets = hasOffsets ? new CursorOffsets(partition, { ...cursor, info }, target) : undefined;
+  if (partition && !offsets) context.acks.positionLink!.steps = undefined;
   if (partition && info && !offsets)
     log.warn(
-      `the target cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
+      `the route cannot recognize replayed rows of ${target}, so delivery is at least once; use a numeric or timestamp cursor_column in a table with a primary key`,
     );
 
   let reader: PageReader | undefined;

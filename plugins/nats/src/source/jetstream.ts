@@ -127,7 +127,9 @@ class StreamPoller implements Poller<Received> {
     this.state = state;
     this.partition = partition;
     this.end = end;
-    if (context.acks.positionLink) this.positionOf = (item) => partition?.positionOf(item);
+    const { positionLink } = context.acks;
+    if (positionLink) this.positionOf = (item) => partition?.positionOf(item);
+    if (positionLink && !partition) positionLink.steps = undefined;
     this.position = config.subscriber_mode ? state.position : undefined;
     this.capacity = maxAckPending > 0 ? maxAckPending : DEFAULTS.prefetchCount;
     this.readOptions = {
