@@ -95,6 +95,16 @@ await withKafka(() => {
       await expect.poll(measure, POLL).toEqual({ [`${a}/0`]: [3, 3], [`${a}/1`]: [0, 0], [`${b}/0`]: [2, 2] });
     });
 
+    it("end where a drain does, for its own probe", async () => {
+      const topic = await topicWith(records(2));
+      const [options, context] = [source(topic), contextFor("input", { drain: {} })];
+      await (await hold(await readerOf(options, context), 2))();
+      await produce(topic, records(3));
+
+      expect(await (await probeOf(options, context))()).toEqual({ [`${topic}/0`]: [2, 2] });
+      await expect.poll(await probeOf(options), POLL).toEqual({ [`${topic}/0`]: [2, 5] });
+    });
+
     it("stay before a nacked message", async () => {
       const topic = await topicWith(records(3));
       const [options, context] = [source(topic), contextFor("input")];

@@ -61,7 +61,9 @@ export async function openBacklog(config: KafkaConfig, context: OpenContext): Pr
         // commits such a start. An offset after the end belongs to a log that has lost records, and its reader starts again.
         const isTruncated = position > end && config.until == null;
         const acked = isNew || isTruncated ? oldest : position;
-        partitions.set(`${topic}/${partition}`, { acked: BigInt(Math.min(acked, end)), end: BigInt(end) });
+        // A drain leaves the newer records of its own partitions to the next run.
+        const last = Math.min(end, context.session.get(ASSIGNED)?.get(partitionKey(topic, partition))?.end ?? end);
+        partitions.set(`${topic}/${partition}`, { acked: BigInt(Math.min(acked, last)), end: BigInt(last) });
       }
       return { messages, partitions };
     },
