@@ -23,7 +23,6 @@ export class Schedule implements DueRows {
   private readonly sender: Sender;
   private readonly counter: Counter;
   private readonly context: Context;
-  private readonly openedAt: number;
   /** Set at the end of the source: the monotonic time until which it waits for the rows that another process has claimed. */
   private waitsUntil: number | undefined;
 
@@ -35,7 +34,6 @@ export class Schedule implements DueRows {
     this.sender = sender;
     this.counter = counter;
     this.context = context;
-    this.openedAt = context.clock.now();
   }
 
   async claim(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
@@ -60,7 +58,7 @@ export class Schedule implements DueRows {
 
     store.run.hasEnded = store.isTemporary;
     if (store.isTemporary) readUntil.time = END_OF_TIME;
-    else if (!(await this.isOtherReplicaBehind())) readUntil.time = Math.max(readUntil.time, this.openedAt);
+    else if (!(await this.isOtherReplicaBehind())) readUntil.time = Math.max(readUntil.time, store.openedAt);
 
     const { time } = readUntil;
     if (time > -Infinity) await store.transaction((transaction) => this.sender.ignoreLastChange(transaction, time));
@@ -70,8 +68,12 @@ export class Schedule implements DueRows {
 
   /** The end of this source says nothing about the partitions of another process. */
   private async isOtherReplicaBehind(): Promise<boolean> {
+    const { messages, partitions } = (await this.readUntil.measure()) ?? {};
+    if (partitions) return partitions.values().some(({ acked, end }) => acked < end);
+    if (!messages) return false;
+
+    // A count includes the messages that have arrived after the end of this source, so it matters only if others are writing.
     const batches = await this.store.transaction(async ({ header }) => header.batches);
-    if (batches - this.store.batchesAtOpen <= this.counter.batches) return false;
-    return Boolean((await this.readUntil.measure())?.messages);
+    return batches - this.store.batchesAtOpen > this.counter.batches;
   }
 }

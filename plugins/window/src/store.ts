@@ -21,6 +21,8 @@ export class Store {
   readonly isTemporary: boolean;
   /** The route is a drain that has no next run, so it sends every row at its end and no earlier. */
   readonly sendsAll: boolean;
+  /** The time before it connected. The source has just opened then, so a drain reads all that is older. */
+  readonly openedAt: number;
   /** As of the latest transaction, including the rows of other replicas. */
   unsentRows = 0;
   /** `Header.batches` when the table was opened. */
@@ -29,6 +31,7 @@ export class Store {
 
   private constructor(url: string, plan: Plan, context: OpenContext) {
     this.plan = plan;
+    this.openedAt = context.clock.now();
     this.run = context.session.ensure(RUN, () => ({ hasEnded: false, hasCountedWithoutPosition: false }));
     this.isTemporary = isTemporaryStore(url, context);
     this.sendsAll = this.isTemporary && context.drain !== undefined;
