@@ -24,8 +24,8 @@ const HAS_LOGGED = sessionKey("window has logged its start");
 export function windowConsumer(source: Consumer, store: Store, keepMs: number, context: Context): Consumer {
   const { below, clock, log, session } = context;
   const counter = new Counter(store, below.system?.name === "kafka", context);
-  const schedule = new Schedule(store, new Sender(store, keepMs, context), counter, context);
   const intake = intakeOf(source, counter, context);
+  const schedule = new Schedule(store, new Sender(store, keepMs, context), counter, intake, context);
   // After a reconnect, a source without a position would start again.
   const ended: Consumer = { receive: () => Promise.reject(endOfInput()), close: () => intake.close() };
   const { receive, close } = withDueRows(store.run.hasEnded ? ended : intake, schedule, clock);

@@ -18,6 +18,11 @@ const READ_BYTES = 8 * 1024 * 1024;
 /** How long a source may take to end an aborted read. */
 const ABORT_GRACE_MS = 1000;
 
+export interface Intake extends Consumer {
+  /** For how long it has been working on one batch, or 0 while it waits for the source. */
+  busyMs(): number;
+}
+
 /**
  * Reads a source, stores each batch and acknowledges it, all within `receive`. Its own deliveries are empty.
  *
@@ -25,16 +30,16 @@ const ABORT_GRACE_MS = 1000;
  * second attempt stores the rest. In the other order, a letter that fails or stops the route would leave counted messages
  * unacknowledged, and a source without positions would have them counted again.
  */
-export function intakeOf(source: Consumer, counter: Counter, context: OpenContext): Consumer {
+export function intakeOf(source: Consumer, counter: Counter, context: OpenContext): Intake {
   const { accounting, clock } = context;
-  let isCounting = false;
+  let countingSince: number | undefined;
   let reading: Promise<void> | undefined;
   let size = 0;
 
   const attempt = (isAllOrNone: boolean): Stage => ({
     uninterruptible: true,
     async process(batch): Promise<StageResult> {
-      isCounting = true;
+      countingSince ??= clock.monotonic();
       const { isStored, rejected, repeated } = await counter.count(batch, isAllOrNone);
       if (!isStored) return { ...without(batch, rejected), rejected };
 
@@ -52,7 +57,7 @@ export function intakeOf(source: Consumer, counter: Counter, context: OpenContex
     try {
       await (await staged.receive(size, signal)).commit();
     } finally {
-      isCounting = false;
+      countingSince = undefined;
     }
 
     const load = Math.max((clock.monotonic() - startedAt) / READ_MS, (accounting.source.bytes - bytes) / READ_BYTES);
@@ -66,11 +71,12 @@ export function intakeOf(source: Consumer, counter: Counter, context: OpenContex
       await (reading = read(max, signal));
       return EMPTY_DELIVERY;
     },
+    busyMs: () => (countingSince === undefined ? 0 : clock.monotonic() - countingSince),
     /** A batch that is being stored must be acknowledged first. */
     async close() {
       const done = reading?.catch(() => {});
       if (done) await within(clock, ABORT_GRACE_MS, done);
-      if (isCounting) await done;
+      if (countingSince !== undefined) await done;
       await staged.close();
     },
   };

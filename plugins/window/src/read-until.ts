@@ -51,15 +51,18 @@ export class ReadUntil {
     this.context = context;
   }
 
-  /** Call it regularly while the route reads. It measures in the background. */
-  poll(): void {
+  /**
+   * Call it regularly while the route reads. It measures in the background.
+   * @param busyMs For how long one batch has kept the route from reading, as when its dead letters hang.
+   */
+  poll(busyMs: number): void {
     const { clock } = this.context;
     const now = clock.monotonic();
-    if (now - this.polledAt > MAX_GAP_MS) this.readingSince = Infinity;
+    if (Math.max(now - this.polledAt, busyMs) > MAX_GAP_MS) this.readingSince = Infinity;
     this.polledAt = now;
     if (this.measuring || now < this.measureAt) return;
 
-    this.measuring = this.advance().finally(() => {
+    this.measuring = this.advance(busyMs).finally(() => {
       const durationMs = clock.monotonic() - now;
       this.measureAt = now + Math.min(MAX_PAUSE_MS, Math.max(this.pauseMs / 2, durationMs * PAUSE_FACTOR));
       this.measuring = undefined;
@@ -93,10 +96,10 @@ export class ReadUntil {
     this.closeProbe();
   }
 
-  private async advance(): Promise<void> {
+  private async advance(busyMs: number): Promise<void> {
     const time = this.context.clock.now();
     try {
-      this.apply(time, (await this.measure()) ?? {});
+      this.apply(time, (await this.measure()) ?? {}, busyMs);
       this.failures = 0;
       this.error = undefined;
     } catch (error) {
@@ -107,7 +110,7 @@ export class ReadUntil {
     }
   }
 
-  private apply(time: number, backlog: SourceBacklog): void {
+  private apply(time: number, backlog: SourceBacklog, busyMs: number): void {
     const { messages, bytes = 0, partitions } = backlog;
     const isEmpty = !partitions && (messages ?? backlog.bytes) === 0;
     const isUnknown = !partitions && messages === undefined && bytes <= SMALL_BYTES;
@@ -115,7 +118,8 @@ export class ReadUntil {
     this.readingSince = isUnknown ? Math.min(this.readingSince, now) : Infinity;
 
     const isAcked = partitions ? passes(partitions) : this.counts(messages);
-    this.samples.push({ time, isAcked: isEmpty || now - this.readingSince >= this.graceMs ? () => true : isAcked });
+    const hasReadLongEnough = now - busyMs - this.readingSince >= this.graceMs;
+    this.samples.push({ time, isAcked: isEmpty || hasReadLongEnough ? () => true : isAcked });
     const newest = this.samples.findLastIndex((sample) => sample.isAcked(backlog));
     if (newest >= 0) this.time = Math.max(this.time, this.samples[newest]!.time);
     this.samples.splice(0, newest + 1);

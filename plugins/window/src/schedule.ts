@@ -1,6 +1,7 @@
 import { type Delivery, EMPTY_DELIVERY, type MiddlewareContext, sleep } from "@mqb/sdk";
 import { CLAIM_MS, type DueRows } from "@mqb/sql/due";
 import type { Counter } from "./counter.ts";
+import type { Intake } from "./intake.ts";
 import { ReadUntil } from "./read-until.ts";
 import type { Sender } from "./sender.ts";
 import type { Store } from "./store.ts";
@@ -22,24 +23,26 @@ export class Schedule implements DueRows {
   private readonly store: Store;
   private readonly sender: Sender;
   private readonly counter: Counter;
+  private readonly intake: Intake;
   private readonly context: Context;
   /** Set at the end of the source: the monotonic time until which it waits for the rows that another process has claimed. */
   private waitsUntil: number | undefined;
 
-  constructor(store: Store, sender: Sender, counter: Counter, context: Context) {
+  constructor(store: Store, sender: Sender, counter: Counter, intake: Intake, context: Context) {
     const { everyMs, graceMs } = store.plan;
     this.pollMs = Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, (everyMs + graceMs) / 8));
     this.readUntil = new ReadUntil(graceMs, this.pollMs, context);
     this.store = store;
     this.sender = sender;
     this.counter = counter;
+    this.intake = intake;
     this.context = context;
   }
 
   async claim(max: number, signal: AbortSignal): Promise<Delivery | undefined> {
     const { readUntil, waitsUntil } = this;
     const { clock, drain } = this.context;
-    if (!drain && waitsUntil === undefined) readUntil.poll();
+    if (!drain && waitsUntil === undefined) readUntil.poll(this.intake.busyMs());
     if (readUntil.time === -Infinity) return undefined;
 
     const delivery = await this.sender.claim(readUntil.time, max);
