@@ -162,6 +162,7 @@ function emptyRow({ id, start, keyFields }: Group): WindowRow {
     version: 0,
     sent_version: 0,
     is_frozen: 0,
+    is_contested: 0,
   };
 }
 

@@ -21,6 +21,8 @@ export interface WindowRow extends DueRow {
   version: number;
   sent_version: number;
   is_frozen: 0 | 1;
+  /** A claim has expired, so its process may have overwritten newer totals. The row is sent once more when it freezes. */
+  is_contested: 0 | 1;
 }
 
 export interface Header {
@@ -48,6 +50,7 @@ export const LAYOUT: DueLayout<WindowRow, Header> = {
     version: "integer",
     sent_version: "integer",
     is_frozen: "integer",
+    is_contested: "integer",
   },
   header: { options: null, newestFrozen: null, unsentRows: 0, batches: 0, positions: {} },
 };

@@ -31,7 +31,7 @@ export class Sender {
   /** See `DueRows.claim`. It also deletes the sent rows that are no longer kept. */
   async claim(readUntil: number, max: number): Promise<Delivery | undefined> {
     const claimed = await this.store.transaction(async (transaction) => {
-      const due = await transaction.findDue(readUntil, max);
+      const due = await transaction.findDue(readUntil, max, "is_contested = 1");
       if (due.length === 0) return undefined;
 
       // Without `keep`, a row freezes before it is sent, so a target that only appends never gets two versions of it.
@@ -123,5 +123,6 @@ export class Sender {
 
 function freeze(row: WindowRow, header: Header): void {
   row.is_frozen = 1;
+  if (row.is_contested && !isUnsent(row)) markUnsent(row, header, row.due_at);
   header.newestFrozen = Math.max(header.newestFrozen ?? row.window_start, row.window_start);
 }

@@ -35,9 +35,13 @@ export class DueTransaction<Row extends DueRow, Header> {
     return rows;
   }
 
-  /** Returns the unclaimed rows that are due at `time`, the earliest first. It first ends the expired claims of others. */
-  async findDue(time: number, limit: number): Promise<Row[]> {
-    await this.update(RELEASE, `${CLAIMED} AND claimed_until <= ${this.now} AND claimed_by <> ?`, this.owner);
+  /**
+   * Returns the unclaimed rows that are due at `time`, the earliest first. It first ends the expired claims of others.
+   * @param onExpiry Further SQL assignments for the rows of those claims.
+   */
+  async findDue(time: number, limit: number, onExpiry?: string): Promise<Row[]> {
+    const release = onExpiry ? `${RELEASE}, ${onExpiry}` : RELEASE;
+    await this.update(release, `${CLAIMED} AND claimed_until <= ${this.now} AND claimed_by <> ?`, this.owner);
     const condition = `claimed_until = 0 AND due_at <= ${Math.floor(time)}`;
     const found = await this.execute(`${this.sql.select} ${condition} ORDER BY due_at, id LIMIT ${limit}`, []);
     return found.map((values) => this.sql.decode(values));
