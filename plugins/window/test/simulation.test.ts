@@ -1,0 +1,8 @@
+import { it } from "vitest";
+import { ONLY_SEED, simulate } from "./simulation/simulation.ts";
+
+const SEEDS = ONLY_SEED ? [ONLY_SEED] : Array.from({ length: 24 }, (_, index) => index + 1);
+
+it.each(SEEDS)("a simulated window ends at the true totals, seed %i", async (seed) => {
+  await simulate(seed);
+});
