@@ -3536,6 +3536,9 @@ importers:
       '@mqb/verify':
         specifier: workspace:*
         version: link:../../plugins/verify
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1

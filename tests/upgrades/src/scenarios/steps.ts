@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { edit, type Raise, raiseByte, raiseStateFile, type Scenario, thenRun } from "../scenario.ts";
+import { edit, type Raise, raiseByte, raiseField, raiseStateFile, type Scenario, thenRun } from "../scenario.ts";
 import type { Servers } from "../servers.ts";
 import { appendToInput, idsIn, outputIds, RUN } from "./parts.ts";
 
@@ -67,6 +67,20 @@ function aggregateOfManyKeys(): Scenario {
   };
 }
 
+/** Each of three stored rows grows by 3, and is sent again. */
+function window(store: "postgres" | "mariadb" | undefined): Scenario {
+  const options = { every: "1m", time: "at", key: "row", fields: { id: "sum(step)" }, keep: "366d" };
+  const job = withStep({ window: { ...options, store: store ? STORES[store] : "sqlite:windows.db" } }, store);
+  const message = (id: number): string => `{"at":"2026-01-01T00:00:00Z","row":${id % 3},"step":${Math.min(id, 3)}}\n`;
+  return {
+    ...job,
+    route: { ...job.route, on_error: "drop" },
+    feed: ({ files }, ids) => files.write("in.jsonl", ids.map(message).join("")),
+    delivered: (installation) => outputIds(installation).sort((a, b) => a - b),
+    formats: { window: raiseField(/windows\.db$|mqb_window/) },
+  };
+}
+
 const markCollection = edit(/^mongodb/, (text) => text.replace('"documents":[', '$&{"_id":"mqb_format_2"},'));
 
 function markKeys(server: "postgres" | "mariadb"): Raise {
@@ -95,6 +109,9 @@ export const STEPS: Record<string, Scenario> = {
     ),
   ),
   "aggregate-many-keys": aggregateOfManyKeys(),
+  "window-sqlite": window(undefined),
+  "window-postgres": window("postgres"),
+  "window-mariadb": window("mariadb"),
   "aggregate-postgres": aggregate(markStates("postgres"), "postgres"),
   "aggregate-mariadb": aggregate(markStates("mariadb"), "mariadb"),
   "aggregate-mongodb": aggregate(markCollection, "mongodb"),
