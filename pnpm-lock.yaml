@@ -2478,12 +2478,6 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
-      '@mqb/mysql':
-        specifier: workspace:*
-        version: link:../mysql
-      '@mqb/postgres':
-        specifier: workspace:*
-        version: link:../postgres
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../sqlite

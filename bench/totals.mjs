@@ -1,6 +1,6 @@
 // node bench/totals.mjs [--messages N] [--runs N] [--match TITLE]: the cost of `window` and `aggregate`.
 import { randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { batchOf, Message, systemClock } from "../packages/core/dist/plugin.js";
 import { fakeContext } from "../packages/testkit/dist/index.js";
@@ -20,11 +20,13 @@ const START = Date.UTC(2026, 0, 1);
 const WINDOW = { every: "1m", time: "at", key: "sensor", fields: { n: "count", total: "sum(reading)" } };
 /** Each calls `use` with the URL of an empty database. */
 const STORES = {
-  SQLite: (use) => use(`sqlite:${join(scratchFolder(), "windows.db")}`),
+  SQLite: (use) => use(`sqlite:${join(newFolder(), "windows.db")}`),
   PostgreSQL: (use) => withClient((url) => use(url)),
 };
 
 const flags = parseFlags({ messages: { type: "string", default: "3000000" } });
+const scratch = scratchFolder();
+const newFolder = () => mkdtempSync(join(scratch, "run-"));
 
 function reading(index, time) {
   const fields = { sensor: `sensor-${(index * 7) % KEYS}`, reading: ((index * 37) % 10_000) / 100, unit: "celsius" };
@@ -39,7 +41,7 @@ async function median(run) {
 
 /** Drains a route in a new folder, and returns its usage and the lines of `out.jsonl`. */
 async function drain(route, files = {}) {
-  const cwd = scratchFolder();
+  const cwd = newFolder();
   for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
   const settings = { ...route, to: "out.jsonl", dead_letter: "late.jsonl", exit_on_empty: true };
   const usage = await measure(routeCommand(MQB, join(cwd, "mqb.yaml"), "totals", settings), { cwd });

@@ -9,7 +9,7 @@ import { root } from "../../scripts/workspace.mjs";
 
 const FOLDER = "api";
 /** The entries that docs/stability.md lists as unstable. */
-const UNSTABLE_ENTRY = /^(unstable|http-client|http-listener)\.api\.md$/;
+const UNSTABLE_ENTRY = /^(unstable|due|http-client|http-listener)\.api\.md$/;
 /** The files that add the unstable members to the contract's types. */
 const UNSTABLE_MEMBERS = /\/core\/dist\/(.*\/)?unstable[\w-]*\.d\.ts$/;
 

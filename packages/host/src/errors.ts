@@ -186,6 +186,12 @@ export const hostErrors = defineErrors("MQB_HOST", {
     message: (p) => `${p.owner} has no checkpoint: its source is \`${p.source}\``,
     hint: "a file stores one with mode: group_subscribe, a table with cursor_column; a broker keeps the position of a group itself, so use its tools",
   }),
+  CHECKPOINT_HAS_TOTALS: errorRow<{ route: string; step: string; store: string }>({
+    kind: "config",
+    message: (p) =>
+      `"${p.step}" of route ${p.route} would add the messages that are read again to its totals in ${p.store}`,
+    hint: "drop that table first, and then use --force",
+  }),
   CHECKPOINT_IN_USE: errorRow<{ route: string; pid: number }>({
     kind: "config",
     message: (p) => `route ${p.route} is running in process ${p.pid}, which would overwrite the checkpoint`,

@@ -150,6 +150,7 @@ function inputCapabilities(config: SqlxConfig, { drain }: CheckContext): Partial
     bounded: true,
     advances: isCursor ? config.cursor_id != null : isQueue(config) && !config.peek,
     rereadsRows: isCursor && (config.cursor_id != null || !drain),
+    cursorColumn: config.cursor_column ?? undefined,
   };
 }
 

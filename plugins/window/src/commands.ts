@@ -3,9 +3,9 @@ import type { MiddlewareCommands, StepRoute, StoreRequest } from "@mqb/sdk/comma
 import { isDatabase, isTemporaryStore, withDefaultTable } from "@mqb/sql/due";
 import type { WindowSettings } from "./config.ts";
 import { invalidConfig } from "./errors.ts";
-import { keepMsOf } from "./keep.ts";
-import { planOf, WINDOW_START } from "./plan.ts";
+import { keyPaths, planOf, WINDOW_START } from "./plan.ts";
 import { LAYOUT } from "./rows.ts";
+import { keepMsOf, omittedKey } from "./target.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -73,6 +73,13 @@ function checkRoute(settings: WindowSettings, route: StepRoute): Diagnostic[] {
       "the route responds to requests, but a row is sent long after its requests have ended",
       "write the rows to a table, file or topic, and respond in another route",
     );
+  const plan = planOf(settings);
+  const omitted = omittedKey(plan, route.output);
+  if (omitted !== undefined)
+    return refusal(
+      `the target's key lacks ${omitted}, so the rows of one window would replace each other`,
+      `key the target by ${[WINDOW_START, ...plan.keys.map(({ name }) => name)].join(",")}`,
+    );
   if (route.isCopy || route.hasDeadLetter || route.onError === "drop" || sendsAll(settings, route)) return [];
   return refusal(
     "a message can arrive after its window has closed, and the route does not say what becomes of it",
@@ -87,7 +94,7 @@ function sendsAll({ store }: WindowSettings, { isDrain }: StepRoute): boolean {
 
 function explain(settings: WindowSettings, route: StepRoute): string[] {
   const { every, time, key, fields, grace } = settings;
-  const keys = [key ?? []].flat();
+  const keys = keyPaths(key);
   const totals = Object.entries(fields).map(([name, aggregate]) => `${name}: ${aggregate}`);
   const group = keys.length === 0 ? "" : `${keys.join(", ")} and `;
   const clock = time == null ? "its timestamp in Kafka or JetStream, or else the clock" : `its field ${time}`;

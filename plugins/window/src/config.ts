@@ -36,7 +36,7 @@ export const windowSchema = z
       .nullish()
       .meta({
         description:
-          "The fields to group by. A row has each under the last part of its path. Default: one row per window.",
+          "The fields to group by, as a list or separated by commas. A row has each under the last part of its path. Default: one row per window.",
         examples: ["sensor", ["site", "user.country"]],
       }),
     fields: z.record(z.string().min(1), text("an aggregate such as count or sum(total)")).meta({

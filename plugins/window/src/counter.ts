@@ -52,7 +52,7 @@ export class Counter {
   /** @param isAllOrNone Stores nothing if a message is invalid. */
   async count(batch: MessageBatch, isAllOrNone: boolean): Promise<Counted> {
     const now = this.context.clock.now();
-    const groups = this.grouper.group(batch, now, this.store.sendsAll ? Infinity : now + MAX_AHEAD_MS);
+    const groups = this.grouper.group(batch, now, this.store.acceptsFuture ? Infinity : now + MAX_AHEAD_MS);
     const positions = this.coverage?.of(batch);
 
     const counted = await this.store.transaction(async (transaction): Promise<Counted> => {

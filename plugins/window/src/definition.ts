@@ -14,9 +14,12 @@ import { checkStore, commands } from "./commands.ts";
 import { type WindowSettings, windowSchema } from "./config.ts";
 import { windowConsumer } from "./consumer.ts";
 import { errors, invalidConfig } from "./errors.ts";
-import { keepMsOf } from "./keep.ts";
 import { checkOptions, type Plan, planOf, WINDOW_START } from "./plan.ts";
 import { Store } from "./store.ts";
+import { keepMsOf } from "./target.ts";
+
+/** The usual names of a column that each update of its row sets, such as `updated_at` or `LastModified`. */
+const UPDATE_COLUMN = /updat|modif|(?<![a-z])(last)?(change|edit|touch|mtime|(row)?version|revision)/;
 
 export const window = defineMiddleware({
   description: "Turns messages into one row of totals per key and time window, such as per sensor and minute",
@@ -29,12 +32,12 @@ export const window = defineMiddleware({
   describe: (table, settings) => describeRows(table, planOf(settings)),
   async input(source, settings: WindowSettings, context) {
     const plan = planOf(settings);
-    declareFieldUses(context, { reads: [{ paths: plan.paths.list }] });
+    declareFieldUses(context, { consumes: (column) => cellKindOf(plan, column) });
     const store = await Store.open(settings.store!, plan, context);
 
-    // Such a source may continue after a reconnect or start again, and nothing tells which.
+    // After a reconnect, such a source may continue or start from its beginning, and nothing tells which.
     const { hasEnded, hasCountedWithoutPosition } = store.run;
-    if (store.sendsAll && isReadAgain(context.below) && hasCountedWithoutPosition && !hasEnded) {
+    if (store.sendsAll && rereadsEverything(context.below) && hasCountedWithoutPosition && !hasEnded) {
       await store.close();
       throw errors.INTERRUPTED({});
     }
@@ -73,14 +76,21 @@ function effects(settings: WindowSettings): MessageEffects {
 }
 
 /** Rows come from the store, so they have none of the source's properties, except that it can lose messages. */
-function inputCapabilities(source: InputCapabilities, { store }: WindowSettings): InputCapabilities {
+function inputCapabilities(source: InputCapabilities, { store, time }: WindowSettings): InputCapabilities {
+  const { rereadsRows, cursorColumn: cursor = "" } = source;
   const isTemporary = store == null || isTemporaryStore(store);
   if (source.changes)
     throw invalidConfig(
       "it would count each change of a row as another row",
       "mirror the table, and compute the totals with a query in the target",
     );
-  if (!isTemporary && isReadAgain(source))
+  // With that column as the time, the totals are those of the changes, which is what the user has asked for.
+  if (rereadsRows && cursor !== time && UPDATE_COLUMN.test(cursor.replace(/(?<=[a-z])(?=[A-Z])/g, "_").toLowerCase()))
+    throw invalidConfig(
+      `a cursor on ${cursor} reads a row again after each update, so it would be counted again`,
+      "use a cursor_column that is set only once, such as an id",
+    );
+  if (!isTemporary && rereadsEverything(source))
     throw invalidConfig(
       "the source stores no position, so each run would add its messages to the stored totals again",
       'give the source a position, or set store: "memory:"',
@@ -104,8 +114,16 @@ function inputCapabilities(source: InputCapabilities, { store }: WindowSettings)
   };
 }
 
-function isReadAgain({ advances, bounded, isPipe }: InputCapabilities): boolean {
+/** Whether each run reads the source from its beginning. */
+function rereadsEverything({ advances, bounded, isPipe }: InputCapabilities): boolean {
   return !advances && bounded && !isPipe;
+}
+
+/** Lets a CSV source convert local numbers and dates, but not the keys. The time may be a date or a number. */
+function cellKindOf({ paths, timeSlot, keys }: Plan, column: string): "number" | "text" | undefined {
+  const slot = paths.list.findIndex(([name]) => name === column);
+  if (slot === timeSlot) return undefined;
+  return slot < 0 || keys.some((key) => key.slot === slot) ? "text" : "number";
 }
 
 function describeRows({ columns, untyped }: TableDescription, { keys, totals }: Plan): TableDescription {

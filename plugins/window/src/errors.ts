@@ -20,12 +20,12 @@ export const errors = defineErrors("MQB_WINDOW", {
   OPTIONS_CHANGED: errorRow<{ table: string; option: string }>({
     kind: "config",
     message: (p) => `${p.table} has rows that were counted with another value of window.${p.option}`,
-    hint: "restore that value, or start new totals by adding ?table=NAME to `store`",
+    hint: "restore that value, or start from zero with a new `store` or ?table=NAME in it, and a new target",
   }),
   UNREADABLE_ROW: errorRow<{ reason: string }>({
     kind: "config",
     message: (p) => `a stored row of window cannot be read: ${p.reason}`,
-    hint: "restore the table from a backup, or start new totals by adding ?table=NAME to `store`",
+    hint: "restore the table from a backup, or start from zero with a new `store` or ?table=NAME in it",
   }),
   INTERRUPTED: errorRow<Record<string, never>>({
     kind: "config",

@@ -1,3 +1,4 @@
+import { FieldKind } from "@mqb/json";
 import { FieldReader } from "@mqb/reducers";
 import type { MessageBatch, MqbError } from "@mqb/sdk";
 import { errors } from "./errors.ts";
@@ -80,10 +81,12 @@ export class Grouper {
 
   private fieldTime(slot: number): number | MqbError {
     const { reader } = this;
-    const hint = "convert it in an earlier edit step, with epoch or parseDate";
-    return (
-      reader.dateTime(slot)?.epochMilliseconds ??
-      this.invalid(`the field ${reader.name(slot)} is missing or not a time`, hint)
+    const time = reader.dateTime(slot);
+    if (time) return time.epochMilliseconds;
+    if (reader.kind(slot) === FieldKind.absent) return this.missing("time", slot);
+    return this.invalid(
+      `the field ${reader.name(slot)} is not a time`,
+      "convert it in an earlier edit step, with epoch or parseDate",
     );
   }
 
@@ -93,14 +96,16 @@ export class Grouper {
     return time !== undefined && time >= 0 ? time : now;
   }
 
-  /** The values of the key as JSON, so that different keys have different texts. */
+  /** Identifies the row. A number or a boolean counts as its text, because a target's column would store `7` and `"7"` as one key. */
   private key(): string | MqbError {
     const { reader } = this;
     let key = "";
     for (const { slot } of this.plan.keys) {
       const json = reader.keyJson(slot);
-      if (json === undefined) return this.invalid(`the key field ${reader.name(slot)} is missing`);
-      key = key === "" ? json : `${key},${json}`;
+      if (json === undefined) return this.missing("key", slot);
+      const kind = reader.kind(slot);
+      const isBare = kind === FieldKind.number || json === "true" || json === "false";
+      key += (key === "" ? "" : ",") + (isBare ? `"${json}"` : json);
       if (key.length > MAX_KEY_LENGTH) {
         const reason = `the key is longer than ${MAX_KEY_LENGTH} characters at the field ${reader.name(slot)}`;
         return this.invalid(reason, "shorten or hash that field in an earlier edit step");
@@ -112,6 +117,11 @@ export class Grouper {
   private keyFields(): string {
     const members = this.plan.keys.map(({ name, slot }) => `${JSON.stringify(name)}:${this.reader.keyJson(slot)}`);
     return `{${members.join(",")}}`;
+  }
+
+  private missing(option: "time" | "key", slot: number): MqbError {
+    const hint = `check the field's name in \`${option}\`, or give such messages a value in an earlier edit step`;
+    return this.invalid(`the field ${this.reader.name(slot)} is missing`, hint);
   }
 
   private invalid(reason: string, hint?: string): MqbError {

@@ -78,7 +78,7 @@ function compile({ every, grace, time, key, fields }: WindowSettings, attempt: A
     return name;
   };
 
-  const keys = [key ?? []].flat().flatMap(
+  const keys = keyPaths(key).flatMap(
     (written) =>
       attempt(["key"], (): KeyField => {
         const path = fieldPath(written);
@@ -118,6 +118,11 @@ function compile({ every, grace, time, key, fields }: WindowSettings, attempt: A
   };
 }
 
+/** A string may list several fields, as the `key` of a target does. */
+export function keyPaths(key: WindowSettings["key"]): readonly string[] {
+  return typeof key === "string" ? key.split(",").map((path) => path.trim()) : (key ?? []);
+}
+
 function fieldPath(written: string): JsonPath {
   if (!written.includes("${")) return parsePath(written);
   throw invalidConfig(
@@ -127,10 +132,10 @@ function fieldPath(written: string): JsonPath {
 }
 
 function aggregate(field: string, source: string): Builtin & { readonly name: string } {
-  const builtin = parseBuiltin("window", field, source);
-  if (AGGREGATES.has(builtin.name)) return builtin;
-  throw invalidConfig(
-    `fields.${field}: ${builtin.name} decays, so it has no value for a window`,
-    `use one of ${[...AGGREGATES.keys()].join(", ")}`,
-  );
+  const name = /^\s*(\w*)/.exec(source)![1]!;
+  if (AGGREGATES.has(name)) return parseBuiltin("window", field, source);
+
+  const reason = /^(ema|decayed)/.test(name) ? "decays, so it has no value for a window" : "is not an aggregate";
+  const hint = /^av(g|erage)$/i.test(name) ? "write mean(FIELD)" : `use one of ${[...AGGREGATES.keys()].join(", ")}`;
+  throw invalidConfig(`fields.${field}: ${name || source} ${reason}`, hint);
 }

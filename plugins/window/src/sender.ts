@@ -57,13 +57,12 @@ export class Sender {
   }
 
   /** Makes the rows of the windows that have ended due, however recently they have changed. */
-  async ignoreLastChange(transaction: WindowTransaction, readUntil: number): Promise<void> {
+  ignoreLastChange(transaction: WindowTransaction, readUntil: number): Promise<void> {
     const { everyMs, graceMs } = this.store.plan;
     const dueAt = `window_start + ${everyMs + graceMs}`;
     const hasEnded = `version > sent_version AND ${dueAt} <= ${Math.floor(readUntil)}`;
-    // These are two ranges of the index, which omit most of the sent rows.
-    for (const range of [`claimed_until = 0 AND due_at <= ${transaction.now + graceMs}`, "claimed_until > 0"])
-      await transaction.update(`due_at = ${dueAt}`, `${range} AND ${hasEnded}`);
+    // No change has made a row due later than this.
+    return transaction.updateDue(transaction.now + graceMs, `due_at = ${dueAt}`, hasEnded);
   }
 
   private async settle(

@@ -21,6 +21,8 @@ export class Store {
   readonly isTemporary: boolean;
   /** The route is a drain that has no next run, so it sends every row at its end and no earlier. */
   readonly sendsAll: boolean;
+  /** No row outlasts the run, so none waits for a far-off window. A dry run keeps the rule of the real store. */
+  readonly acceptsFuture: boolean;
   /** The time before it connected. The source has just opened then, so a drain reads all that is older. */
   readonly openedAt: number;
   /** As of the latest transaction, including the rows of other replicas. */
@@ -35,6 +37,7 @@ export class Store {
     this.run = context.session.ensure(RUN, () => ({ hasEnded: false, hasCountedWithoutPosition: false }));
     this.isTemporary = isTemporaryStore(url, context);
     this.sendsAll = this.isTemporary && context.drain !== undefined;
+    this.acceptsFuture = this.sendsAll && isTemporaryStore(url);
   }
 
   /** @throws `OPTIONS_CHANGED`, or an error of the database. */

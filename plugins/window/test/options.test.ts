@@ -2,7 +2,7 @@ import { createBridge, createRegistry } from "@mqb/core";
 import standard from "@mqb/standard";
 import { expect, it } from "vitest";
 import { windowSchema } from "../src/config.ts";
-import { keepMsOf } from "../src/keep.ts";
+import { keepMsOf } from "../src/target.ts";
 import plugin from "../src/index.ts";
 import { planOf } from "../src/plan.ts";
 
@@ -31,6 +31,7 @@ it.each([
   [{ fields: { a: "ema(x, 5m)" } }, "ema decays"],
   [{ fields: { a: "ema(x, 0.5)" } }, "ema decays"],
   [{ fields: { a: "decayed_count(1m)" } }, "decayed_count decays"],
+  [{ fields: { a: "avg(x)" } }, "avg is not an aggregate"],
   [{ fields: { sensor: "count" } }, 'two fields named "sensor"'],
   [{ fields: { window_start: "count" } }, 'two fields named "window_start"'],
   [{ key: ["a.id", "b.id"] }, 'two fields named "id"'],

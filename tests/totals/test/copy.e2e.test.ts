@@ -29,6 +29,24 @@ it("reads the dates and numbers of a CSV file as people save it", async () => {
   expect(stdout).toBe('{"window_start":"2026-01-31T10:00:00Z","sensor":"a","n":2,"total":0.3}\n');
 });
 
+it("takes a decimal comma beside whole numbers, and Unix times, from a CSV file", async () => {
+  const { stdout } = await copy("in.csv", "at;sensor;value\n1772359202;007;2,5\n1772359203;007;950\n");
+
+  expect(stdout).toBe('{"window_start":"2026-03-01T10:00:00Z","sensor":"007","n":2,"total":952.5}\n');
+});
+
+it("counts a number and its text as one key, and takes a list of keys with commas", async () => {
+  const messages = [7, "7", 7.0, "null", null].map((sensor) => ({ at: "2026-03-01", site: "x", sensor }));
+
+  const { stdout } = await copy(
+    "in.jsonl",
+    jsonLines(messages),
+    "window?every=1d&time=at&key=site,sensor&fields.n=count",
+  );
+
+  expect(stdout.match(/"sensor".*/g)).toEqual(['"sensor":7,"n":3}', '"sensor":"null","n":1}', '"sensor":null,"n":1}']);
+});
+
 it.each([
   ["the last nanosecond of a minute", "2026-03-01T10:00:59.999999999Z", "2026-03-01T10:00:00Z"],
   ["an offset", "2026-03-01T12:30:10+05:30", "2026-03-01T07:00:00Z"],
@@ -60,13 +78,14 @@ it("computes each aggregate in the written order, under the last part of each ke
   );
 });
 
-it("stops at an invalid record without writing incomplete totals, or sets it aside", async () => {
+it("fails at an invalid record, and writes no incomplete totals if it must stop there", async () => {
   const csv = "at,sensor,value\n2026-03-01 10:00,a,1\n2026-03-01 10:00,a,n/a\n2026-03-01 10:00,a,2\n";
 
-  const stopped = await copy("in.csv", csv);
+  const stopped = await copy("in.csv", csv, STEP, "--on-error", "fail");
   expect(stopped).toMatchObject({ code: 1, stdout: "" });
-  expect(stopped.output).toMatch(/in\.csv.*3.*the field value is missing or not a number/);
+  expect(stopped.output).toMatch(/record 2 of in\.csv.*the field value is missing or not a number/);
 
-  const dropped = await copy("in.csv", csv, STEP, "--on-error", "drop");
+  const dropped = await copy("in.csv", csv);
+  expect(dropped.code).toBe(1);
   expect(JSON.parse(dropped.stdout)).toMatchObject({ n: 2, total: 3 });
 });

@@ -11,7 +11,7 @@ interface CheckpointOptions {
   readonly force?: true;
 }
 
-const FORCE = new Option("--force", "proceed even if the route is running");
+const FORCE = new Option("--force", "proceed even if the route is running or has stored totals");
 
 const CHECKPOINT = {
   description:

@@ -10,7 +10,7 @@ import { plaintextSecret, urlPassword } from "./secrets.ts";
 import { ineffectiveSetting, misspelledToken, nullWithOptions, otherSide, placeholder, template } from "./settings.ts";
 import { sharedSource } from "./shared-source.ts";
 import { stepRules } from "./step-rules.ts";
-import { collidingTables } from "./store-names.ts";
+import { collidingTables, sharedRowTables } from "./store-names.ts";
 import { deadLetters, loop, splitWrites, unsupportedReply } from "./targets.ts";
 import { tls } from "./tls.ts";
 
@@ -78,6 +78,7 @@ export function lintConfiguration(
   return [
     ...CONFIGURATION_LINTS.flatMap((lint) => lint(lintContexts, services)),
     ...collidingTables(lintContexts, registry),
+    ...sharedRowTables(lintContexts, registry),
   ];
 }
 

@@ -12,7 +12,7 @@ export const lintCodes = {
   MQB_LINT_SHARED_SOURCE:
     "a route removes messages that another route reads (a warning), or two routes read the default replication slot",
   MQB_LINT_STORE_NAME:
-    "the steps of two routes would share a table, because the routes' names differ only in punctuation or case",
+    "the steps of two routes would share a table, because both name it, or the routes' names differ only in punctuation or case",
   MQB_LINT_PORT: "two endpoints listen on one address",
   MQB_LINT_ORDER: "a step is ineffective at its position in the list (a warning or a note)",
   MQB_LINT_TIMEOUT: "a timeout is shorter than the delays of an inner step (a warning)",

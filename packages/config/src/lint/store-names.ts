@@ -29,6 +29,25 @@ export function collidingTables(routes: readonly LintContext[], registry: Regist
   });
 }
 
+/** Rejects routes whose steps name the same table for their rows, because each would send the rows of both. */
+export function sharedRowTables(routes: readonly LintContext[], { service }: Registry): RouteProblem[] {
+  const owners = new Map<string, string>();
+
+  return routes.flatMap(({ name: route, plan }) =>
+    plan.input.middlewares.flatMap(({ name: step, path, config, definition }) => {
+      const url = definition.commands?.storeUrl?.(config, { route, service });
+      if (url === undefined) return [];
+
+      const owner = owners.get(url) ?? route;
+      owners.set(url, owner);
+      // `collidingTables` reports the names that give the same default table.
+      if (tableNameOf(owner) === tableNameOf(route)) return [];
+      const message = `routes "${owner}" and "${route}" would share the rows of "${step}", because their stores name the same table`;
+      return [{ route, problem: problem("error", "MQB_LINT_STORE_NAME", path, message, "name a table for each") }];
+    }),
+  );
+}
+
 /** The stores derive the names of mq-bridge, which SQL servers compare without case. */
 function tableNameOf(route: string): string {
   return route.replace(/\W/g, "_").toLowerCase();

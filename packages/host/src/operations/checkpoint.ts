@@ -1,3 +1,4 @@
+import { redactUri } from "@mqb/config";
 import type { Registry, RoutePlan } from "@mqb/core";
 import type { Checkpoint } from "@mqb/sdk";
 import type { CheckpointValue } from "@mqb/sdk/commands";
@@ -19,7 +20,7 @@ const selector = z.strictObject({
   target: z.string().optional().describe("The target URI of a copy with `resume`"),
   filter: z.string().optional().describe("The filter of that copy"),
 });
-const force = z.boolean().default(false).describe("Proceed even if the route is running");
+const force = z.boolean().default(false).describe("Proceed even if the route is running or has stored totals");
 const output = z.object({ value: z.string().nullable(), source: z.string(), updated: z.string().nullable() });
 
 export const checkpointShow = defineOperation({
@@ -108,7 +109,15 @@ async function resolveSelection(
   if (!selected.plan) throw invalidConfiguration(loaded.name, errorsOf(selected));
   const pid = force || loaded.file === undefined ? undefined : runningProcess(route, loaded.file, context);
   if (pid !== undefined) throw hostErrors.CHECKPOINT_IN_USE({ route, pid });
+  if (!force) rejectStoredTotals(selected.plan, loaded.registry);
   return { plan: selected.plan, registry: loaded.registry, owner: `route ${route}` };
+}
+
+function rejectStoredTotals({ name: route, input }: RoutePlan, { service }: Registry): void {
+  for (const { name: step, definition, config } of input.middlewares) {
+    const url = definition.commands?.stores === "totals" && definition.commands.storeUrl?.(config, { route, service });
+    if (url) throw hostErrors.CHECKPOINT_HAS_TOTALS({ route, step, store: redactUri(url) });
+  }
 }
 
 function runningProcess(route: string, file: string, { environment, clock }: HostContext): number | undefined {

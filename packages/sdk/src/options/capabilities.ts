@@ -26,6 +26,8 @@ export interface SdkInputCapabilities {
    * writes upserts them by the `primaryKey` of the input's description. Default: `false`.
    */
   readonly rereadsRows?: boolean;
+  /** With `rereadsRows`: the column by which the source finds them. */
+  readonly cursorColumn?: string | undefined;
 }
 
 /** The members of `OutputCapabilities` that only plugins read. An omitted flag counts as `false`. */

@@ -42,8 +42,7 @@ export class DueTransaction<Row extends DueRow, Header> {
   async findDue(time: number, limit: number, onExpiry?: string): Promise<Row[]> {
     const release = onExpiry ? `${RELEASE}, ${onExpiry}` : RELEASE;
     await this.update(release, `${CLAIMED} AND claimed_until <= ${this.now} AND claimed_by <> ?`, this.owner);
-    const condition = `claimed_until = 0 AND due_at <= ${Math.floor(time)}`;
-    const found = await this.execute(`${this.sql.select} ${condition} ORDER BY due_at, id LIMIT ${limit}`, []);
+    const found = await this.execute(`${this.sql.select} ${dueAt(time)} ORDER BY due_at, id LIMIT ${limit}`, []);
     return found.map((values) => this.sql.decode(values));
   }
 
@@ -57,9 +56,9 @@ export class DueTransaction<Row extends DueRow, Header> {
       await this.execute(`DELETE FROM ${this.sql.table} WHERE id IN (${placeholders(chunk)})`, chunk);
   }
 
-  /** Changes all rows that meet a condition. Both parts are SQL. */
-  async update(assignments: string, condition: string, ...values: string[]): Promise<void> {
-    await this.execute(`UPDATE ${this.sql.table} SET ${assignments} WHERE ${condition}`, values);
+  /** Changes the rows that meet a SQL condition, among those that are claimed or due at `time`. It reads no others. */
+  async updateDue(time: number, assignments: string, condition: string): Promise<void> {
+    for (const range of [dueAt(time), CLAIMED]) await this.update(assignments, `${range} AND ${condition}`);
   }
 
   hasRows(): Promise<boolean> {
@@ -92,11 +91,16 @@ export class DueTransaction<Row extends DueRow, Header> {
     return this.update(RELEASE, OWN_CLAIM, this.owner);
   }
 
+  private async update(assignments: string, condition: string, ...values: string[]): Promise<void> {
+    await this.execute(`UPDATE ${this.sql.table} SET ${assignments} WHERE ${condition}`, values);
+  }
+
   private async exists(condition: string, value: string): Promise<boolean> {
     return (await this.execute(`SELECT id FROM ${this.sql.table} WHERE ${condition} LIMIT 1`, [value])).length > 0;
   }
 }
 
+const dueAt = (time: number): string => `claimed_until = 0 AND due_at <= ${Math.floor(time)}`;
 const CLAIMED = "claimed_until > 0";
 const OWN_CLAIM = `${CLAIMED} AND claimed_by = ?`;
 const RELEASE = "claimed_by = '', claimed_until = 0";

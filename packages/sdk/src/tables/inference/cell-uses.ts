@@ -21,6 +21,8 @@ export interface FieldUses {
   readonly texts?: readonly string[] | undefined;
   /** The new names of fields, by their old names. */
   readonly renames?: Readonly<Record<string, string>> | undefined;
+  /** For a step that passes no row on, such as `window`: how it types the cells. It takes the place of the sinks. */
+  readonly consumes?: StoredKinds | undefined;
 }
 
 /** What a source does with the local numbers and dates of one column. */
@@ -102,7 +104,8 @@ function useOf(
   hasHandler: boolean,
 ): CellUse {
   const names = namesOf(column, steps);
-  const kinds = targets.map((kindOf) => names.map(kindOf).findLast((kind) => kind !== undefined));
+  const consumers = steps.flatMap(({ consumes }) => consumes ?? []);
+  const kinds = (consumers.length > 0 ? consumers : targets).map((kindOf) => names.map(kindOf).findLast((kind) => kind !== undefined));
   const typed = kinds.filter((kind) => kind !== "text");
   const stored = typed.find((kind) => kind === "number" || kind === "time");
 

@@ -15,3 +15,11 @@ export function keepMsOf({ keep }: WindowSettings, plan: Plan, target: OutputCap
   const isInKey = ({ name }: { readonly name: string }): boolean => key.includes(`payload:${name}`);
   return isInKey({ name: WINDOW_START }) && plan.keys.every(isInKey) && !plan.totals.some(isInKey) ? KEEP_MS : 0;
 }
+
+/** Returns a key of the step that the target's key lacks, unless that has other fields, which a later step may derive from it. */
+export function omittedKey({ keys }: Plan, { idempotent }: OutputCapabilities): string | undefined {
+  const { key = [] } = idempotent || {};
+  const rowKey = [WINDOW_START, ...keys.map(({ name }) => name)];
+  if (key.length === 0 || !key.every((part) => rowKey.some((name) => part === `payload:${name}`))) return undefined;
+  return keys.find(({ name }) => !key.includes(`payload:${name}`))?.name;
+}
