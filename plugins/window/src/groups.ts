@@ -7,6 +7,8 @@ import { formatTime, rowId } from "./rows.ts";
 
 /** The characters of a key's values, as JSON. */
 export const MAX_KEY_LENGTH = 4096;
+/** The years 1954 to 2119, in days since 1900. */
+const SERIAL_DAYS = { min: 20_000, max: 80_000 };
 const KAFKA_TIMESTAMP = "mqb.kafka.timestamp";
 
 /** The messages of a batch that belong to one row. */
@@ -82,11 +84,26 @@ export class Grouper {
   private fieldTime(slot: number): number | MqbError {
     const { reader } = this;
     const time = reader.dateTime(slot);
-    if (time) return time.epochMilliseconds;
+    if (time) return this.isSerialDate(slot, time.epochMilliseconds) ? this.serialDate(slot) : time.epochMilliseconds;
     if (reader.kind(slot) === FieldKind.absent) return this.missing("time", slot);
     return this.invalid(
       `the field ${reader.name(slot)} is not a time`,
       "convert it in an earlier edit step, with epoch or parseDate",
+    );
+  }
+
+  /** As Unix seconds, the day numbers of a spreadsheet would put all rows into the first day of 1970. */
+  private isSerialDate(slot: number, time: number): boolean {
+    const { reader } = this;
+    if (time < SERIAL_DAYS.min * 1000 || time > SERIAL_DAYS.max * 1000) return false;
+    return reader.kind(slot) === FieldKind.string && reader.number(slot) !== undefined;
+  }
+
+  private serialDate(slot: number): MqbError {
+    const reason = `the field ${this.reader.name(slot)} may be a spreadsheet's day number or Unix seconds`;
+    return this.invalid(
+      reason,
+      "format the column as a date before you export it, or convert seconds to a number in an edit step",
     );
   }
 

@@ -169,8 +169,8 @@ describe("key", () => {
     expect(expand({ to: "qdrant://h/c?key=sku" }).errors).toEqual([expect.stringContaining("its field id")]);
   });
 
-  it("is rejected for ClickHouse, where the table's engine decides", () => {
-    expect(expand({ to: `${CLICKHOUSE}&key=id` }).errors).toEqual([expect.stringContaining("ReplacingMergeTree")]);
+  it("is an option of ClickHouse", () => {
+    expect(expand({ to: `${CLICKHOUSE}&key=id` }).errors).toEqual([]);
   });
 
   it("is rejected in the long form", () => {

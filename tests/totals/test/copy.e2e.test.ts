@@ -35,6 +35,12 @@ it("takes a decimal comma beside whole numbers, and Unix times, from a CSV file"
   expect(stdout).toBe('{"window_start":"2026-03-01T10:00:00Z","sensor":"007","n":2,"total":952.5}\n');
 });
 
+it("does not take a spreadsheet's day number for a time in 1970", async () => {
+  const result = await copy("in.csv", "at,sensor,value\n46094.4168,a,1\n");
+
+  expect(result).toMatchObject({ code: 1, stdout: "", output: expect.stringContaining("a spreadsheet's day number") });
+});
+
 it("counts a number and its text as one key, and takes a list of keys with commas", async () => {
   const messages = [7, "7", 7.0, "null", null].map((sensor) => ({ at: "2026-03-01", site: "x", sensor }));
 

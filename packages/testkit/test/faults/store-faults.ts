@@ -275,6 +275,23 @@ export const storeFaults: Readonly<Record<string, StoreFault>> = {
       };
     },
   },
+  "keeps the writes of an atomic call that have no conflict": {
+    scenario: "an atomic write, if supported, stores all entries or none",
+    fault: (store) => ({ ...store, hasAtomicWrites: true, putMany: (writes) => store.putMany(writes) }),
+  },
+  "checks the conditions of an atomic call before it writes, without a lock": {
+    scenario: "concurrent atomic writes, if supported, keep their keys equal",
+    fault: (store) => ({
+      ...store,
+      hasAtomicWrites: true,
+      async putMany(writes) {
+        const current = await store.getMany(writes.map(({ key }) => key));
+        if (writes.some(({ expectedVersion }, i) => expectedVersion !== (current[i]?.version ?? null)))
+          return writes.map(() => ({ type: "conflict" }));
+        return await store.putMany(writes.map(({ key, value }) => ({ key, value })));
+      },
+    }),
+  },
   "cannot be closed twice": {
     scenario: "can be closed repeatedly and concurrently",
     fault(store) {

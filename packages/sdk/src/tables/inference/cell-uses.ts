@@ -105,7 +105,9 @@ function useOf(
 ): CellUse {
   const names = namesOf(column, steps);
   const consumers = steps.flatMap(({ consumes }) => consumes ?? []);
-  const kinds = (consumers.length > 0 ? consumers : targets).map((kindOf) => names.map(kindOf).findLast((kind) => kind !== undefined));
+  const kinds = (consumers.length > 0 ? consumers : targets).map((kindOf) =>
+    names.map(kindOf).findLast((kind) => kind !== undefined),
+  );
   const typed = kinds.filter((kind) => kind !== "text");
   const stored = typed.find((kind) => kind === "number" || kind === "time");
 
