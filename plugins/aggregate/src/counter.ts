@@ -1,8 +1,9 @@
 import { type MessageBatch, once, type StateStore } from "@mqb/sdk";
 import type { WriterLease } from "./modes/lease.ts";
 import type { AggregatedBatch, Mode } from "./modes/mode.ts";
-import type { Positions } from "./positions.ts";
-import type { Receipt, Redeliveries } from "./redeliveries.ts";
+import type { BatchPositions, Positions } from "./positions.ts";
+import type { Handover } from "./redeliveries/handover.ts";
+import type { Receipt, Redeliveries } from "./redeliveries/redeliveries.ts";
 
 export interface CountedBatch extends AggregatedBatch {
   /** Set if some of its messages have no position. The stage reports to it what became of them. */
@@ -14,14 +15,17 @@ interface Parts {
   readonly positions: Positions;
   /** Undefined if the step changes no totals. */
   readonly redeliveries: Redeliveries | undefined;
+  readonly handover?: Handover | undefined;
   readonly store?: StateStore;
-  readonly lease?: WriterLease;
+  readonly lease?: WriterLease | undefined;
 }
 
-/** Counts each message once: by its source position if it has one, and otherwise by remembering it in this process. */
+/** Counts each message once: by its source position if it has one, and otherwise by remembering it until it is acknowledged. */
 export class Counter {
   readonly redeliveries: Redeliveries | undefined;
   private readonly parts: Parts;
+  /** The latest call of `Handover.restore`. */
+  private restoring: Promise<void> | undefined;
 
   constructor(parts: Parts) {
     this.parts = parts;
@@ -34,8 +38,15 @@ export class Counter {
    * @param signal Aborts if the caller stops waiting for the result. The batch is still counted.
    */
   async run(batch: MessageBatch, signal?: AbortSignal): Promise<CountedBatch> {
+    const { handover } = this.parts;
     const positions = this.parts.positions.of(batch);
-    const receipt = this.redeliveries?.receive(batch, positions.hasPosition);
+    const needsReceipt = !hasAllPositions(batch, positions);
+    if (needsReceipt && handover?.needsRestore) {
+      this.restoring = handover.restore();
+      await this.restoring;
+    }
+
+    const receipt = needsReceipt ? this.redeliveries?.receive(batch, positions.hasPosition) : undefined;
     const giveBack = (): void => receipt?.settle(() => true);
     if (receipt && signal?.aborted) giveBack();
     signal?.addEventListener("abort", giveBack);
@@ -54,15 +65,22 @@ export class Counter {
   }
 
   /** Waits for the write in progress. */
-  finish(): Promise<void> {
-    return this.parts.mode.close();
+  async finish(): Promise<void> {
+    if (this.restoring) await Promise.allSettled([this.restoring]);
+    await this.parts.mode.close();
   }
 
   /** Call it after `finish`. */
   readonly close = once(async () => {
-    const { positions, lease, store } = this.parts;
+    const { handover, positions, lease, store } = this.parts;
+    await handover?.close();
     await positions.storeSettled();
     await lease?.release();
     await store?.close();
   });
+}
+
+function hasAllPositions({ length }: MessageBatch, { hasPosition }: BatchPositions): boolean {
+  for (let index = 0; index < length; index++) if (!hasPosition(index)) return false;
+  return true;
 }

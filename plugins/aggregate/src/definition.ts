@@ -28,7 +28,8 @@ import { InMemoryMode, type Memory } from "./modes/mode.ts";
 import { SharedMode } from "./modes/shared.ts";
 import { WriteBehindMode } from "./modes/write-behind.ts";
 import { Positions } from "./positions.ts";
-import { Redeliveries } from "./redeliveries.ts";
+import { Handover } from "./redeliveries/handover.ts";
+import { Redeliveries } from "./redeliveries/redeliveries.ts";
 import { ResultWriter } from "./result.ts";
 import { aggregateInput, aggregateOutput, requeuesInvalid } from "./stages.ts";
 import { StateCache } from "./states.ts";
@@ -39,6 +40,7 @@ const FORMAT = new StoredFormat(1);
 const MAX_KEYS = 1_000_000;
 const MEMORY = sessionKey<Memory>("states");
 const REDELIVERIES = sessionKey<Redeliveries>("redeliveries");
+const HANDOVER = sessionKey<Handover>("handover");
 const WARNED_NOT_ATOMIC = sessionKey("not atomic");
 
 /** The stores with `hasAtomicWrites`. The route's guarantee is derived before any store is open. */
@@ -134,21 +136,25 @@ async function open(
 
   const table = settings.table ?? `mqb_aggregate_${context.route.replace(/[^A-Za-z0-9_]/g, "_")}`;
   const prefix = isLocalStore(store) ? `${table}/` : "";
-  const opened = await context.openStore(store, { purpose: "aggregate", namespace: context.route });
+  const openStore = () => context.openStore(store, { purpose: "aggregate", namespace: context.route });
+  const handover =
+    redeliveries &&
+    context.session.ensure(HANDOVER, () => new Handover(redeliveries, settings, context, { prefix, openStore }));
+  const opened = await openStore();
   try {
     await FORMAT.checkEntries(`the aggregate store of route ${context.route}`, opened, prefix);
     checkAtomicWrites(opened, context);
-    const parts = {
-      positions: new Positions(settings, context, { store: opened, prefix }),
-      redeliveries,
-      store: opened,
-    };
-    if (consistency !== "single_writer" || readOnly || context.readOnly)
-      return new Counter({ ...parts, mode: new SharedMode(aggregator, writer, opened, prefix) });
+    const positions = new Positions(settings, context, { store: opened, prefix });
 
+    const writesBehind = consistency === "single_writer" && !readOnly && !context.readOnly;
     const keys = entries.map(({ into }) => leaseKey(prefix, into));
-    const lease = await acquireWriterLease(opened, keys, context);
-    return new Counter({ ...parts, lease, mode: new WriteBehindMode(aggregator, writer, opened, lease, prefix, max) });
+    const lease = writesBehind ? await acquireWriterLease(opened, keys, context) : undefined;
+    const mode = lease
+      ? new WriteBehindMode(aggregator, writer, opened, lease, prefix, max)
+      : new SharedMode(aggregator, writer, opened, prefix);
+
+    handover?.open(opened, context);
+    return new Counter({ mode, positions, redeliveries, handover, lease, store: opened });
   } catch (error) {
     await opened.close();
     throw error;

@@ -82,6 +82,11 @@ export function positionKey(prefix: string, step: string, partition: string): st
   return toStoreKey(prefix, "", `position:${step}:${partition}`);
 }
 
+/** The key of the messages that a step has left unacknowledged. It cannot collide with a state either. */
+export function handoverKey(prefix: string, step: string): string {
+  return toStoreKey(prefix, "", `unacked:${step}`);
+}
+
 /** The store key of a state. A key that is too long is hashed. */
 export function toStoreKey(prefix: string, into: string, key: string): string {
   const stored = `${prefix}${into}:${key}`;

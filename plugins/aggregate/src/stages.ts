@@ -29,7 +29,7 @@ import {
 import { asError, backoffDelay, type OnError, settleNacked, stageConsumer } from "@mqb/sdk/unstable";
 import type { CountedBatch, Counter } from "./counter.ts";
 import { errors } from "./errors.ts";
-import type { Receipt } from "./redeliveries.ts";
+import type { Receipt } from "./redeliveries/redeliveries.ts";
 import type { Result } from "./result.ts";
 
 type InputContext = MiddlewareContext<InputCapabilities>;
@@ -70,7 +70,10 @@ export function aggregateInput(
         receipt.commitFailed();
         throw error;
       };
-      return { ...delivery, commit: (dispositions) => delivery.commit(dispositions).catch(commitFailed) };
+      return {
+        ...delivery,
+        commit: (dispositions) => counter.redeliveries!.confirm(delivery.commit(dispositions).catch(commitFailed)),
+      };
     },
     // A source knows its final position only when it has closed.
     close: once(() => consumer.close().finally(() => counter.close())),
@@ -83,16 +86,20 @@ export async function aggregateOutput(
   context: MiddlewareContext<OutputCapabilities>,
 ): Promise<Publisher> {
   const publisher = await outputStage(() => sendingStage(counter, context))(inner, undefined, context);
+  const { redeliveries } = counter;
+  if (!redeliveries) return publisher;
+
   return wrapPublisher(publisher, {
+    ...(publisher.flush && { flush: () => redeliveries.confirm(publisher.flush!()) }),
     // The stage does not see the retry of a failed message, because its result is kept for it.
     async send(batch, signal) {
       let hasFailed = (_index: number): boolean => true;
       try {
         const outcomes = await publisher.send(batch, signal);
-        hasFailed = (index) => outcomes !== undefined && mayBeRepeated(outcomes[index]!);
+        hasFailed = (index) => mayBeRepeated(outcomes?.[index], context);
         return outcomes;
       } finally {
-        counter.redeliveries?.sent(batch, hasFailed);
+        redeliveries.sent(batch, hasFailed);
       }
     },
   });
@@ -176,7 +183,7 @@ class AggregateInput implements Stage {
       },
       onCommit: async (dispositions) => {
         const final = await finish(dispositions);
-        receipt?.settle(final && ((index) => final[index]!.type === "nack"));
+        receipt?.settle((index) => final?.[index]?.type === "nack");
         return final;
       },
     };
@@ -245,8 +252,8 @@ class AggregateInput implements Stage {
  * Aggregates messages before they are sent, and reports their outcomes once their states are stored. Those that cannot be
  * aggregated fail permanently, so that a `dlq` receives them.
  */
-function sendingStage(counter: Counter, { log }: OpenContext): Stage {
-  const reporter = new Reporter(log);
+function sendingStage(counter: Counter, context: OpenContext): Stage {
+  const reporter = new Reporter(context.log);
   return {
     async process(batch, { signal }) {
       const allFailed = (error: unknown): Outcome[] => new Array<Outcome>(batch.length).fill(failed(error));
@@ -267,7 +274,7 @@ function sendingStage(counter: Counter, { log }: OpenContext): Stage {
         async onSent(outcomes, sending) {
           try {
             if (stored) await orAborted(stored, sending);
-            receipt?.settle(outcomes && ((index) => mayBeRepeated(outcomes[index]!)));
+            receipt?.settle((index) => mayBeRepeated(outcomes?.[index], context));
             return outcomes;
           } catch (error) {
             receipt?.settle(() => true);
@@ -283,9 +290,10 @@ function sendingStage(counter: Counter, { log }: OpenContext): Stage {
   };
 }
 
-/** An invalid message is not sent again. */
-function mayBeRepeated(outcome: Outcome): boolean {
-  return outcome.type === "failed" && kindOf(outcome.error, "retryable") !== "permanent";
+/** An invalid message is not sent again, unless it stops the route and so stays at its source. */
+function mayBeRepeated(outcome: Outcome | undefined, { stopsAtFailure }: OpenContext): boolean {
+  if (outcome?.type !== "failed") return false;
+  return stopsAtFailure === true || kindOf(outcome.error, "retryable") !== "permanent";
 }
 
 function rejectionsOf({ rejected }: Result, onError?: OnError): Rejection[] {

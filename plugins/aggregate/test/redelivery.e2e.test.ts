@@ -1,6 +1,7 @@
 import {
   ACK,
   batchOf,
+  type Closing,
   type Delivery,
   type InputCapabilities,
   Message,
@@ -15,7 +16,7 @@ import { ACCEPTED, failed } from "@mqb/sdk";
 import { type FakeContext, integer, type Random, randomFrom, ScriptedConsumer } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import type { AggregateConfig } from "../src/index.ts";
-import { batchFrom, byK, contextWith, definition, never, storeOf } from "./setup.ts";
+import { batchFrom, byK, contextWith, definition, endRoute, never, storeOf } from "./setup.ts";
 
 const SEEDS = process.env["MQB_TEST_NIGHTLY"] ? 500 : 25;
 const COUNT = 60;
@@ -36,6 +37,8 @@ const SOURCES = {
   payloads: { orderedCommit: false, stableIds: false },
 } as const;
 
+const ENDINGS = ["stop", "other", "reconnect"] as const;
+
 type Kind = keyof typeof SOURCES;
 type Side = "input" | "output";
 
@@ -48,6 +51,8 @@ class Source {
   private readonly kind: Kind;
   private readonly acked = new Set<number>();
   private ready = ROWS.map((_, n) => n);
+  /** The position that the last stop has stored. */
+  private stored = 0;
   private partition = { id: "p", settled: { from: 0n, to: 0n } as OffsetRange };
 
   constructor(kind: Kind) {
@@ -76,6 +81,10 @@ class Source {
     this.partition.settled = { ...this.partition.settled, to: BigInt(end) };
   }
 
+  stop(): void {
+    this.stored = Number(this.partition.settled.to);
+  }
+
   /** Call it while nothing is in flight. A log goes back by `lag` more messages. */
   redeliver(lag = 0): void {
     const all = ROWS.map((_, n) => n);
@@ -83,7 +92,7 @@ class Source {
       this.ready = all.filter((n) => !this.acked.has(n));
       return;
     }
-    const from = Math.max(0, Number(this.partition.settled.to) - lag);
+    const from = Math.max(this.stored, Number(this.partition.settled.to) - lag);
     this.ready = all.slice(from);
     for (const n of this.ready) this.acked.delete(n);
     this.partition = { id: "p", settled: { from: BigInt(from), to: BigInt(from) } };
@@ -166,12 +175,14 @@ async function simulate(mode: keyof typeof MODES, kind: Kind, side: Side, seed: 
   const base = contextWith();
   const input: InputCapabilities = { ...base.below, ...SOURCES[kind] };
   const steps = new Set(kind === "positions" ? [side] : []);
+  let reason: Closing["reason"] = "reconnect";
   const newProcess = (): FakeContext =>
     contextWith({
       clock: base.clock,
       path: side,
       below: SOURCES[kind],
       routeInput: input,
+      closing: () => ({ reason }),
       acks: { positionLink: { steps, isIntact: false, isRequired: false, leader: undefined, sinks: new Set() } },
       openStore: async () => unreliable(storeOf(base).view(), random, kind === "positions"),
     });
@@ -179,10 +190,19 @@ async function simulate(mode: keyof typeof MODES, kind: Kind, side: Side, seed: 
   const source = new Source(kind);
   let context = newProcess();
   while (!source.isDone) {
+    // A route can also be stopped while it waits to reconnect.
+    const restarts = config.store !== undefined && random() < 0.5;
+    reason = restarts ? ENDINGS[integer(random, 0, ENDINGS.length - 1)]! : "reconnect";
     await (side === "input" ? runInput : runOutput)(source, config, context, random);
+
+    // Only a failure loses acknowledgments.
+    if (reason === "stop" && kind !== "positions") source.stop();
     source.redeliver(random() < 0.3 ? integer(random, 0, 10) : 0);
+    if (!restarts) continue;
+
     // Stored positions also survive a crash.
-    if (kind === "positions" && config.store && random() < 0.5) context = newProcess();
+    if (kind !== "positions") await endRoute(context);
+    context = newProcess();
   }
 
   const totals: unknown[] = [];
@@ -197,19 +217,22 @@ async function simulate(mode: keyof typeof MODES, kind: Kind, side: Side, seed: 
   return totals;
 }
 
-describe.each(Object.keys(MODES) as (keyof typeof MODES)[])("%s, through nacks, reconnects and conflicts", (mode) => {
-  // One more message of each key reads the totals.
-  const expected = ROWS.slice(0, KEYS).map(({ k }) => {
-    const rows = ROWS.filter((row) => row.k === k);
-    return { n: rows.length + 1, total: rows.reduce((sum, { v }) => sum + v, 0) };
-  });
-  const cases = (Object.keys(SOURCES) as Kind[]).flatMap((kind) => [
-    [kind, "input"] as const,
-    [kind, "output"] as const,
-  ]);
+describe.each(Object.keys(MODES) as (keyof typeof MODES)[])(
+  "%s, through nacks, reconnects, restarts and conflicts",
+  (mode) => {
+    // One more message of each key reads the totals.
+    const expected = ROWS.slice(0, KEYS).map(({ k }) => {
+      const rows = ROWS.filter((row) => row.k === k);
+      return { n: rows.length + 1, total: rows.reduce((sum, { v }) => sum + v, 0) };
+    });
+    const cases = (Object.keys(SOURCES) as Kind[]).flatMap((kind) => [
+      [kind, "input"] as const,
+      [kind, "output"] as const,
+    ]);
 
-  it.each(cases)("counts each message once by %s, on an %s", async (kind, side) => {
-    for (let seed = 1; seed <= SEEDS; seed++)
-      expect(await simulate(mode, kind, side, seed), `seed ${seed}`).toEqual(expected);
-  });
-});
+    it.each(cases)("counts each message once by %s, on an %s", async (kind, side) => {
+      for (let seed = 1; seed <= SEEDS; seed++)
+        expect(await simulate(mode, kind, side, seed), `seed ${seed}`).toEqual(expected);
+    });
+  },
+);

@@ -31,6 +31,11 @@ export async function openOutput(
   return { publisher: await definition.output!(sink, config, context), sink, context };
 }
 
+/** Does what the runtime does after it has closed a route's endpoints for the last time. */
+export async function endRoute({ session }: FakeContext): Promise<void> {
+  for (const value of session.clear()) await value[Symbol.asyncDispose]();
+}
+
 export function batchFrom(payloads: readonly string[], metadata?: Readonly<Record<string, string>>): MessageBatch {
   return batchOf(payloads.map((payload) => new Message(payload, metadata && new Map(Object.entries(metadata)))));
 }

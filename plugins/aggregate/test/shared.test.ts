@@ -44,8 +44,8 @@ describe("shared states", () => {
     const { publisher, sink, context } = await openOutput(config);
     const store = storeOf(context);
     await publisher.send(batchFrom([1, 2, 1, 3, 1].map(row)), never);
-    // The first read checks the format of the store.
-    expect(store.calls).toMatchObject({ getMany: 2, putMany: 1 });
+    // Two reads happen once: for the format of the store, and for the unacknowledged messages of the last run.
+    expect(store.calls).toMatchObject({ getMany: 2 + 1, putMany: 1 });
     expect(texts(sink.messages)).toEqual([1, 1, 2, 1, 3].map((n, i) => `{"k":${[1, 2, 1, 3, 1][i]},"a":{"n":${n}}}`));
   });
 
@@ -123,7 +123,7 @@ describe("shared states", () => {
   it("of a batch in which nothing can be aggregated are not written", async () => {
     const { publisher, context } = await openOutput({ ...config, on_error: "skip" });
     await publisher.send(batchFrom(["plain", "{}"]), never);
-    expect(storeOf(context).calls).toMatchObject({ getMany: 1, putMany: 0 });
+    expect(storeOf(context).calls).toMatchObject({ getMany: 2, putMany: 0 });
     await publisher.send(batchOf([]), never);
   });
 

@@ -89,7 +89,8 @@ describe("states of a single writer with a store", () => {
     await store.next();
     await store.next();
     await commits;
-    expect(store.reads).toBe(2);
+    // One more read looks for the unacknowledged messages of the last run.
+    expect(store.reads).toBe(2 + 1);
     // The first write began with the first batch; all others went into the second.
     expect(store.writes.map((writes) => writes.length)).toEqual([2, 2]);
     expect(await stored(context)).toBe("[20.0]");

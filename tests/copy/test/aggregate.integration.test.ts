@@ -1,9 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { appendFile } from "node:fs/promises";
+import { Redis } from "ioredis";
 import kafkajs from "kafkajs";
 import pg from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { URLS } from "./clients.ts";
+import { redisStreams, URLS } from "./clients.ts";
 import { mysqlDatabase, postgresDatabase } from "./databases.ts";
 import { createShell, type Shell, serverUrl } from "./shell.ts";
 
@@ -58,11 +59,13 @@ async function lock(table: string): Promise<() => Promise<void>> {
   return () => client.end();
 }
 
-/** Waits for a blocked write, and ends its session. */
-async function endSession(table: string): Promise<void> {
+/** Waits for a blocked write, and evaluates a condition on its row of `pg_locks`. */
+async function whenBlocked(table: string, condition = "true"): Promise<void> {
   const waiting = `FROM pg_locks WHERE relation = '${table}'::regclass AND NOT granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`;
-  await expect.poll(() => target.run(`SELECT pg_terminate_backend(pid, 10000) ${waiting}`)).toContain("true");
+  await expect.poll(() => target.run(`SELECT ${condition} ${waiting}`)).toContain("true");
 }
+
+const endSession = (table: string): Promise<void> => whenBlocked(table, "pg_terminate_backend(pid, 10000)");
 
 const SOURCES = {
   Kafka: (_: Shell) => createTopic(),
@@ -79,7 +82,53 @@ const SOURCES = {
     }
     return { uri, send };
   },
+  async "a Redis list"() {
+    const [list, client] = [uniqueName(), new Redis(URLS.REDIS)];
+    onTestFinished(async () => {
+      for (const key of await client.keys(`*${list}*`)) await client.del(key);
+      await client.quit();
+    });
+    const uri = `${URLS.REDIS}?list=${list}&delete_acked=true`;
+    return { uri, send: async (values: string[]) => void (await client.rpush(list, ...values)) };
+  },
+  async "a Redis stream"() {
+    const stream = uniqueName();
+    const streams = redisStreams("", [stream]);
+    const uri = `${URLS.REDIS}?stream=${stream}&consumer_name=c`;
+    return {
+      uri,
+      send: (values: string[]) =>
+        streams.publish(
+          stream,
+          values.map((value) => JSON.parse(value)),
+        ),
+    };
+  },
 };
+
+type Place = "from" | "steps" | "to";
+
+/** Writes a route that upserts the count of each key into a new table. */
+async function countingRoute(name: keyof typeof SOURCES, place: Place, options: object = {}) {
+  const [shell, table] = [await createShell(), uniqueName()];
+  const source = await SOURCES[name](shell);
+  await target.run(`CREATE TABLE ${table} (k int PRIMARY KEY, n int)`);
+
+  async function configure(...before: object[]): Promise<void> {
+    const aggregate = { ...COUNT, ...options };
+    const steps = [...before, { aggregate }, { edit: { compute: { n: "s.n" }, keep: ["k", "n"] } }];
+    const route = {
+      from: { uri: source.uri, steps: place === "from" ? steps : [] },
+      steps: place === "steps" ? steps : [],
+      to: { uri: `${target.url}?table=${table}&key=k`, steps: place === "to" ? steps : [] },
+      reconnect_interval_ms: 100,
+    };
+    await shell.dir.write("mqb.yaml", JSON.stringify({ [table]: route }));
+  }
+  await configure();
+
+  return { shell, table, source, configure, total: () => target.run(`SELECT n FROM ${table} ORDER BY k`) };
+}
 
 describe("through outages of the target", () => {
   it.each([
@@ -90,20 +139,9 @@ describe("through outages of the target", () => {
     ["a followed file", "to"],
     ["MQTT", "from"],
   ] as const)("counts each message of %s once, under %s", async (name, place) => {
-    const [shell, table] = [await createShell(), uniqueName()];
-    const source = await SOURCES[name](shell);
-    await target.run(`CREATE TABLE ${table} (k int PRIMARY KEY, n int)`);
-    const steps = [{ aggregate: COUNT }, { edit: { compute: { n: "s.n" }, keep: ["k", "n"] } }];
-    const route = {
-      from: { uri: source.uri, steps: place === "from" ? steps : [] },
-      steps: place === "steps" ? steps : [],
-      to: { uri: `${target.url}?table=${table}&key=k`, steps: place === "to" ? steps : [] },
-      reconnect_interval_ms: 100,
-    };
-    await shell.dir.write("mqb.yaml", JSON.stringify({ [table]: route }));
+    const { shell, table, source, total } = await countingRoute(name, place);
     const running = shell.start("mqb run --no-ui --no-metrics");
     await running.line(/Started 1 of 1/);
-    const total = () => target.run(`SELECT n FROM ${table}`);
 
     await source.send(rows(10));
     await expect.poll(total).toEqual(["10"]);
@@ -121,7 +159,86 @@ describe("through outages of the target", () => {
 
     // A total that is too high also passes through the right value, but cannot end with it.
     await source.send(['{"k":0}', '{"k":1}']);
-    await expect.poll(() => target.run(`SELECT n FROM ${table} ORDER BY k`)).toEqual(["31", "1"]);
+    await expect.poll(total).toEqual(["31", "1"]);
+  });
+});
+
+describe("when a route ends with counted messages that are not acknowledged", () => {
+  type Route = Awaited<ReturnType<typeof countingRoute>>;
+
+  /** Delivers 20 messages, and blocks the write of 10 more. */
+  async function block({ shell, table, source, total }: Route) {
+    await source.send(rows(20));
+    const running = shell.start("mqb run --no-ui --no-metrics --shutdown-timeout 200ms");
+    await expect.poll(total).toEqual(["20"]);
+
+    const unlock = await lock(table);
+    await source.send(rows(10));
+    await whenBlocked(table);
+    return { running, unlock };
+  }
+
+  /** Drains the 10 messages, and then new ones with the same payload. */
+  async function expectExactDrains({ shell, source, total }: Route): Promise<void> {
+    await shell.succeed("mqb run --drain");
+    expect(await total()).toEqual(["30"]);
+
+    await source.send(rows(10));
+    await shell.succeed("mqb run --drain");
+    expect(await total()).toEqual(["40"]);
+  }
+
+  it.each([
+    ["a followed file", "steps", {}],
+    ["a followed file", "from", { store: store.url, consistency: "single_writer" }],
+    ["a followed file", "to", { store: my.url }],
+    ["a Redis list", "steps", { store: "sqlite:totals.db" }],
+    ["a Redis list", "to", {}],
+    ["a Redis stream", "from", { store: serverUrl("REDIS") }],
+  ] as const)("the run after a stop does not count them again: %s, under %s", async (name, place, options) => {
+    const route = await countingRoute(name, place, options);
+    const { running, unlock } = await block(route);
+    await running.kill("SIGTERM");
+    await unlock();
+
+    await expectExactDrains(route);
+  });
+
+  it("nor does the run after a stop between two connections", async () => {
+    const route = await countingRoute("a followed file", "steps");
+    const { running, unlock } = await block(route);
+    await endSession(route.table);
+    await running.kill("SIGTERM");
+    await unlock();
+
+    await expectExactDrains(route);
+  });
+
+  it("nor does the route that a reload starts with one more step", async () => {
+    const route = await countingRoute("a followed file", "steps");
+    const { running, unlock } = await block(route);
+    await route.configure({ filter: "k >= 0" });
+    process.kill(running.pid!, "SIGHUP");
+    await running.line(/configuration reloaded/);
+    await unlock();
+
+    await route.source.send(['{"k":0}', '{"k":1}']);
+    await expect.poll(route.total).toEqual(["31", "1"]);
+  });
+
+  it.each([
+    ["a followed file", "steps"],
+    ["a followed file", "to"],
+    ["a Redis list", "from"],
+    ["a Redis list", "to"],
+  ] as const)("nor do drains that fail at an invalid message: %s, under %s", async (name, place) => {
+    const route = await countingRoute(name, place);
+    await target.run(`ALTER TABLE ${route.table} ADD CONSTRAINT small CHECK (n < 25)`);
+    await route.source.send(rows(30));
+    for (let run = 0; run < 2; run++) expect((await route.shell.run("mqb run --drain")).code).toBe(1);
+    await target.run(`ALTER TABLE ${route.table} DROP CONSTRAINT small`);
+
+    await expectExactDrains(route);
   });
 });
 
