@@ -80,6 +80,8 @@ export class Redeliveries {
   /** How often the step was opened. */
   private opening = 0;
   private expiresAt = 0;
+  /** The monotonic time of the last nack or failure, whether or not its messages were counted. */
+  private nackedAt = Number.NEGATIVE_INFINITY;
   private hasWarned = false;
 
   /** @param source On an input, its capabilities. */
@@ -194,7 +196,9 @@ export class Redeliveries {
 
     // An unfinished message holds back the acknowledgments of others, and a failure can lose them.
     this.abandonUnsettled();
-    const hasUnfinished = expected.values().some(({ redelivery, received }) => redelivery === "certain" && received);
+    const hasUnfinished =
+      this.context.clock.monotonic() - this.nackedAt <= EXPIRY_MS ||
+      expected.values().some(({ redelivery, received }) => redelivery === "certain" && received);
     const hasFailed = reason === "reconnect" || (reason === "other" && messageLimit === undefined);
     if (hasUnfinished || hasFailed || this.unconfirmed.size > 0) this.expectRecent();
 
@@ -259,6 +263,7 @@ export class Redeliveries {
       return;
     }
 
+    this.nackedAt = this.context.clock.monotonic();
     this.postponeExpiry();
     if (this.rewinds) {
       this.expectRecent();
