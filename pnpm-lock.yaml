@@ -3386,6 +3386,9 @@ importers:
 
   tests/totals:
     dependencies:
+      '@cloudamqp/amqp-client':
+        specifier: 'catalog:'
+        version: 4.1.2
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli

@@ -28,7 +28,7 @@ export class Sender {
     this.totals = store.plan.totals.map(({ name }) => ({ name, prefix: `,${JSON.stringify(name)}:` }));
   }
 
-  /** See `DueRows.claim`. It also deletes the sent rows that are no longer kept. */
+  /** See `DueRows.claim`. It also deletes the sent rows whose `keep` has passed. */
   async claim(readUntil: number, max: number): Promise<Delivery | undefined> {
     const claimed = await this.store.transaction(async (transaction) => {
       const due = await transaction.findDue(readUntil, max, "is_contested = 1");

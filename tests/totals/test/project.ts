@@ -6,7 +6,7 @@ import { expect, onTestFinished } from "vitest";
 
 const MQB = fileURLToPath(new URL("../../../mqb", import.meta.url));
 
-export const MINUTE = 60_000;
+const MINUTE = 60_000;
 /** The options of a window over `Reading`s. */
 export const WINDOW = { every: "1m", time: "at", key: "sensor", fields: { n: "count", total: "sum(value)" } };
 

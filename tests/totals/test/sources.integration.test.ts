@@ -1,14 +1,23 @@
 import { appendFileSync } from "node:fs";
+import { AMQPClient } from "@cloudamqp/amqp-client";
 import { eventually, FaultProxy } from "@mqb/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { createDatabase } from "./postgres.ts";
-import { createProject, groupBy, jsonLines, linesOf, MINUTE, readings, server, uniqueName, WINDOW } from "./project.ts";
+import { createProject, groupBy, jsonLines, linesOf, readings, server, uniqueName, WINDOW } from "./project.ts";
 
 const PATIENT = { timeout: 120_000, interval: 100 };
 
 function mqttTopic(): string {
   const { MQB_TEST_MQTT_USERNAME: username, MQB_TEST_MQTT_PASSWORD: password } = process.env;
   return `${server("MQTT")}/${uniqueName()}?username=${username}&password=${password}`;
+}
+
+async function behindProxy(url: string) {
+  const target = new URL(url);
+  const proxy = await FaultProxy.to({ host: target.hostname, port: Number(target.port) });
+  onTestFinished(() => proxy.close());
+  target.port = `${proxy.address.port}`;
+  return { proxy, target: target.href };
 }
 
 it("turns MQTT readings into one row per sensor and minute, although the source then goes idle", async () => {
@@ -33,6 +42,7 @@ it("groups by the clock without a time, and keeps the unsent rows through a rest
   await project.configure({ [name]: { from: topic, steps: [{ window }], to: "out.jsonl", on_error: "drop" } });
   const first = project.serve();
   await first.line(/window keeps its rows/);
+  const startedAt = Math.floor(Date.now() / 1000) * 1000;
   await project.send(topic, readings(50, 1));
   await first.kill("SIGTERM");
   project.serve();
@@ -40,21 +50,18 @@ it("groups by the clock without a time, and keeps the unsent rows through a rest
   const total = () => project.read("out.jsonl").reduce((sum, { n }) => sum + Number(n), 0);
   await expect.poll(total, PATIENT).toBe(50);
   for (const row of project.read("out.jsonl"))
-    expect(Date.now() - Date.parse(`${row.window_start}`)).toBeLessThan(30 * MINUTE);
+    expect(Date.parse(String(row.window_start))).toBeGreaterThanOrEqual(startedAt);
 });
 
 it("counts a queue's messages once while the target keeps losing its connection", async () => {
   const [project, database] = [await createProject(), await createDatabase()];
   const queue = `${server("RABBITMQ")}?queue=${uniqueName()}&no_declare_queue=false`;
-  const target = new URL(`${database.url}?table=totals&key=window_start,sensor`);
-  const proxy = await FaultProxy.to({ host: target.hostname, port: Number(target.port) });
-  onTestFinished(() => proxy.close());
-  target.port = `${proxy.address.port}`;
+  const { proxy, target } = await behindProxy(`${database.url}?table=totals&key=window_start,sensor`);
 
   const all = readings(6000, 30);
   await project.send(queue, all.slice(0, 1000));
   const window = { ...WINDOW, grace: "0s", store: "sqlite:windows.db" };
-  await project.configure({ r: { from: queue, steps: [{ window }], to: target.href, dead_letter: "late.jsonl" } });
+  await project.configure({ r: { from: queue, steps: [{ window }], to: target, dead_letter: "late.jsonl" } });
   const mqb = project.serve();
   const count = (pattern: RegExp) => (mqb.stdout + mqb.stderr).match(pattern)?.length ?? 0;
   await eventually(async () => (await database.select("SELECT 1 FROM totals")).length > 0, "the first rows");
@@ -71,6 +78,40 @@ it("counts a queue's messages once while the target keeps losing its connection"
 
   await expect.poll(async () => linesOf(await database.select("SELECT * FROM totals")), PATIENT).toEqual(groupBy(all));
   expect(project.read("late.jsonl")).toEqual([]);
+});
+
+it("aggregate counts new messages of a queue that equal those before an outage", async () => {
+  const [project, database] = [await createProject(), await createDatabase()];
+  const name = uniqueName();
+  const queue = `${server("RABBITMQ")}?queue=${name}`;
+  const steps = [
+    { aggregate: { key: "k", into: "s", fields: { n: "count" } } },
+    { edit: { compute: { n: "s.n" }, remove: "s" } },
+  ];
+  const { proxy, target } = await behindProxy(`${database.url}?table=totals&key=k`);
+  await project.configure({ r: { from: queue, steps, to: target } });
+  const counted = async () => Number((await database.select<{ n: string }>("SELECT n FROM totals"))[0]?.n);
+  // mqb itself would give each message an id.
+  const client = await new AMQPClient(server("RABBITMQ")).connect();
+  onTestFinished(() => client.close());
+  const channel = await client.channel();
+  await channel.queueDeclare(name, { durable: true });
+  const mqb = project.serve();
+
+  const send = async () => {
+    for (let n = 0; n < 10; n++) await channel.basicPublish("", name, '{"k":"a"}');
+  };
+
+  await send();
+  await expect.poll(counted, PATIENT).toBe(10);
+  await proxy.refuse("reset");
+  proxy.disconnect();
+  await send();
+  await mqb.line(/retrying/);
+  await proxy.accept();
+  await send();
+
+  await expect.poll(counted, PATIENT).toBe(30);
 });
 
 it("follows a file with the default store, and is not held up by an incomplete last line", async () => {

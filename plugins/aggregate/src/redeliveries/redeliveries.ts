@@ -63,7 +63,7 @@ export class Redeliveries {
   private readonly isDurable: boolean;
   /** Whether a message with another origin and an equal payload can be a redelivery. */
   private readonly matchesPayloads: boolean;
-  /** Whether an equal origin means the same message. On a queue without ids, it may only mean an equal payload. */
+  /** Whether an equal origin means the same message. A broker without ids locates one by its payload, or by a number that it reuses. */
   private readonly hasUniqueOrigins: boolean;
   /** Whether one nacked message can bring back others. */
   private readonly rewinds: boolean;
@@ -95,7 +95,7 @@ export class Redeliveries {
     this.redelivers = input !== undefined && input.redelivery !== "none";
     this.isDurable = input?.redelivery === "durable";
     this.matchesPayloads = this.redelivers && !this.hasStableIds;
-    this.hasUniqueOrigins = this.hasStableIds || isLog;
+    this.hasUniqueOrigins = this.hasStableIds || (isLog && input.system === undefined);
     this.rewinds = this.redelivers && isLog && (!this.isOutput || this.hasStableIds);
     this.retriesBypassStep = this.isOutput && !input?.listener;
   }
@@ -208,7 +208,6 @@ export class Redeliveries {
     // Between runs, a file can be replaced. So unless it has a stable id, a message needs an equal payload, and expires.
     return expected
       .values()
-      .filter(({ redelivery }) => redelivery === "certain" || this.hasUniqueOrigins)
       .map((message) => ({
         ...message,
         needsEqualPayload: message.needsEqualPayload || !this.hasStableIds,
@@ -288,7 +287,8 @@ export class Redeliveries {
     const { aggregator, expected } = this;
     const { batch, opening, hasPosition, earlier, results, willReturn, added } = tracked;
     const names = this.namesOf(batch);
-    const hasOrigins = this.hasStableIds || batch.locate !== undefined;
+    // Otherwise a new message with an equal payload would be taken for an acknowledged one, and never be counted.
+    const hasOrigins = this.hasStableIds || (this.hasUniqueOrigins && batch.locate !== undefined);
     tracked.mayReturn = true;
 
     for (let index = 0; index < batch.length; index++) {
