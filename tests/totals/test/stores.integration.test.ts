@@ -35,7 +35,7 @@ describe.each(Object.entries(STORES))("%s", (_, createStore) => {
       store,
       insert: (all: readonly Reading[]) =>
         project.send(
-          from,
+          `${from}&key=id`,
           all.map((reading) => ({ id: ++id, ...reading })),
         ),
       async drain(options: object = {}) {

@@ -222,12 +222,16 @@ class FileStore implements StateStore {
 
   /** Closes the old file before it is replaced, as Windows requires. */
   private async *liveRecords(log: StateLog): AsyncGenerator<Buffer[]> {
-    await using file = await open(this.path, "r");
-    yield* log.liveRecords(file, this.clock.now());
+    const file = await open(this.path, "r");
+    try {
+      yield* log.liveRecords(file, this.clock.now());
 
-    // Do not bring back a file that a user has deleted or replaced in the meantime.
-    const [read, current] = await Promise.all([file.stat({ bigint: true }), stat(this.path, { bigint: true })]);
-    if (read.ino !== current.ino) throw new Error("it was replaced by another file");
+      // Do not bring back a file that a user has deleted or replaced in the meantime.
+      const [read, current] = await Promise.all([file.stat({ bigint: true }), stat(this.path, { bigint: true })]);
+      if (read.ino !== current.ino) throw new Error("it was replaced by another file");
+    } finally {
+      await file.close();
+    }
   }
 }
 
