@@ -142,7 +142,7 @@ export class StepCoverage {
   }
 }
 
-/** Asks the source, and returns the evidence if the stored offsets no longer name the same messages. */
+/** Asks the source whether its stream was reset or replaced, and returns the evidence if it was. */
 async function compare(partition: SourcePartition, { offsets }: Coverage): Promise<string | undefined> {
   const relation = offsets && !partition.isShared ? await partition.compare?.(offsets) : undefined;
   if (relation === "reset") return "has been moved back";

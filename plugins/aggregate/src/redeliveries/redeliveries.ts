@@ -158,7 +158,7 @@ export class Redeliveries {
     this.unconfirmed.delete(work);
   }
 
-  /** On an output: reports a send, which may be a retry. The redelivery of a message that it has finished is no longer certain. */
+  /** On an output: reports a send, which may be a retry. A message that has now succeeded may still return, but need not. */
   sent(batch: MessageBatch, hasFailed: Selection): void {
     const { expected } = this;
     if (expected.size === 0) return;
@@ -217,7 +217,7 @@ export class Redeliveries {
       .toArray();
   }
 
-  /** Finds the messages of a batch that are expected. Returns their results, and expects them no longer. */
+  /** Removes the messages of a batch from `expected`, and returns their earlier results. */
   private takeEarlier(batch: MessageBatch, hasPosition: Selection): Receipt["earlier"] {
     const { expected, rewindPoints } = this;
     if (expected.size + rewindPoints.size > 0) this.expire();
