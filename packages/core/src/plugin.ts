@@ -27,6 +27,7 @@ export type * from "./contract/ownership.ts";
 export * from "./contract/plugin.ts";
 export * from "./message/position.ts";
 export * from "./contract/position-link.ts";
+export * from "./contract/retry.ts";
 export type * from "./contract/schedule.ts";
 export * from "./contract/schema.ts";
 export * from "./util/secrets.ts";

@@ -25,10 +25,14 @@ export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
+export { configuredKey, type KeyReader, sourceKey } from "./config/check-handler.ts";
+export type { RetryPlan, RetryPlanner, RetryRoute } from "./config/check-retry.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
+export type { RoutePlan } from "./config/check-route.ts";
 export { Problems } from "./config/problems.ts";
-export { expressionsOf, resolveEndpoint } from "./config/resolve.ts";
+export { expressionsOf, type ResolvedInput, type ResolvedMiddleware, resolveEndpoint } from "./config/resolve.ts";
 export { letterFilePath, ROUTE_PREFIX, routeFolder, routePositionName } from "./config/route-folder.ts";
+export { validate } from "./config/validate.ts";
 export { isShortRoute } from "./config/short-form.ts";
 export { isWebhookSignature } from "./util/webhook-signatures.ts";
 export { classify } from "./errors/classify.ts";

@@ -164,6 +164,19 @@ export { changeErrors, checkpointErrors, type Failure, storeErrors } from "./err
 export { backoffDelay, type OnError, requestedDelay } from "@mqb/core/plugin";
 export { createBackoff, DeadLetterWriter, redeliveryKey, type Retries } from "@mqb/core/unstable";
 
+// The `retry` of a route.
+export { MAX_MEMORY_DELAY_MS, type RetryConfig, type Waiting } from "@mqb/core/plugin";
+export {
+  configuredKey,
+  type KeyReader,
+  type Problems,
+  type RetryPlan,
+  type RetryPlanner,
+  type RetryRoute,
+  type RoutePlan,
+  validate,
+} from "@mqb/core/unstable";
+
 // Error replies, for transports that have an error form of their own.
 export { ERROR_REPLY_KEY, isForRequester, parseErrorReply, receivedError } from "@mqb/core/unstable";
 export { REJECTION_PREFIX, rejectionText } from "./metadata/trust.ts";

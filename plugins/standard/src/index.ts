@@ -20,6 +20,7 @@ import { ref } from "./ref.ts";
 import { request } from "./request.ts";
 import { response } from "./response.ts";
 import { retry } from "./retry.ts";
+import { retryPlanner } from "./route-retry/planner.ts";
 import {
   fanoutScheme,
   memoryScheme,
@@ -82,7 +83,7 @@ export default definePlugin({
     { key: "set-cookie", effect: "adds cookies to the jar", enabledBy: "a cookie_jar middleware", hostileValue: "a=1" },
     { key: "correlation_id", effect: "matches a reply to its request", hostileValue: "hostile" },
   ],
-  services: { keys },
+  services: { keys, retry: retryPlanner },
   stores: { memory: memoryStore, file: fileStore },
   schemes: {
     memory: memoryScheme,

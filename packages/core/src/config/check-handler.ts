@@ -8,7 +8,7 @@ import { MAX_TIMER } from "./route-options.ts";
 import { isMap, typeName } from "../util/value-type.ts";
 
 /** Returns the key of a message, or `undefined` if it is independent of all others. */
-type KeyReader = (batch: MessageBatch, index: number) => string | undefined;
+export type KeyReader = (batch: MessageBatch, index: number) => string | undefined;
 
 /** The validated `handler` of a route. Exactly one of `run` and `module` is set. */
 export interface HandlerPlan {
@@ -60,14 +60,16 @@ export function checkHandler(raw: unknown, registry: Registry, problems: Problem
 
 /** Uses the source's key if the handler has none configured. See `InputCapabilities.orderKeys`. */
 export function withDefaultKey(handler: HandlerPlan, orderKeys: readonly string[] | undefined): HandlerPlan {
-  if (handler.keyOf || !orderKeys) return handler;
+  return handler.keyOf || !orderKeys ? handler : { ...handler, keyOf: sourceKey(orderKeys) };
+}
 
-  const keyOf: KeyReader = (batch, index) => {
+/** Reads the first of these metadata keys that a message has. */
+export function sourceKey(orderKeys: readonly string[]): KeyReader {
+  return (batch, index) => {
     const metadata = batch.metadata(index);
     const name = orderKeys.find((candidate) => metadata.has(candidate));
     return name === undefined ? undefined : metadata.get(name);
   };
-  return { ...handler, keyOf };
 }
 
 function readFields(raw: unknown, problems: Problems): Fields | undefined {
@@ -96,7 +98,12 @@ function readFields(raw: unknown, problems: Problems): Fields | undefined {
   return problems.list.length === problemsBefore ? Object.fromEntries(entries) : undefined;
 }
 
-function configuredKey(key: NonNullable<Fields["key"]>, registry: Registry, problems: Problems): KeyReader | undefined {
+/** Compiles a `key`. The messages for which it has no value share one key. */
+export function configuredKey(
+  key: NonNullable<Fields["key"]>,
+  registry: Registry,
+  problems: Problems,
+): KeyReader | undefined {
   const read: KeyReader | undefined =
     typeof key === "string" ? compileKey(key, registry, problems) : (batch, index) => key(batch.at(index))?.toString();
   if (!read) return undefined;

@@ -10,6 +10,7 @@ import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkHandler, type HandlerPlan, withDefaultKey } from "./check-handler.ts";
 import { checkLoad } from "./check-load.ts";
+import { planRetry, type RetryPlan, retryPlanner } from "./check-retry.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { deliveryPolicy } from "./delivery-policy.ts";
 import { leavesGaps } from "./gaps.ts";
@@ -53,6 +54,7 @@ export interface RoutePlan {
   /** The failure policy: `options.onError`, or the default for this output. */
   readonly onError: OnError;
   readonly schedule: SchedulePlan | undefined;
+  readonly retry: RetryPlan | undefined;
   readonly delivery: DeliveryPolicy;
 }
 
@@ -90,7 +92,10 @@ function planOf(
   const { exitOnEmpty: draining, allowFaultInjection, requiredDelivery } = options;
   const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
   const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
-  const input = resolveInput(raw["input"], scope, problems.at("input"));
+  const source = resolveInput(raw["input"], scope, problems.at("input"));
+  const { input, retry } = source
+    ? planRetry({ name, raw, input: source, handler: written, registry: known.registry }, problems.at("retry"))
+    : {};
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input, middlewares, concurrency: options.concurrency },
@@ -121,8 +126,9 @@ function planOf(
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
     if (!("type" in component) && component.effects?.storesPositions && flow.hasPositions) steps.push(component);
   });
-  const keyTemplate = typeof written?.key === "string" ? written.key : "";
-  checkKeyReferences(keyTemplate, input.scheme, received, problems.at("handler", "key"));
+  const [handlerKey, retryKey] = [written?.key, retry?.key].map((key) => (typeof key === "string" ? key : ""));
+  checkKeyReferences(handlerKey!, input.scheme, received, problems.at("handler", "key"));
+  checkKeyReferences(retryKey!, input.scheme, received, problems.at("retry", "key"));
   const storedPositions = checkStoredPositions({ input, output, requiredDelivery }, sinks, steps, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
@@ -133,7 +139,8 @@ function planOf(
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const needsEveryMessage = output.output.appliesChanges || load || input.input.keepsOrder;
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
-  const usesSourceMetadata = endpoints.some(referencesSourceMetadata) || keyTemplate.includes(SOURCE_PREFIX);
+  const usesSourceMetadata =
+    endpoints.some(referencesSourceMetadata) || `${handlerKey}${retryKey}`.includes(SOURCE_PREFIX);
   const positions = output.output.requiresPositions !== undefined || usesSourceMetadata;
   const hasResponse = output.output.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
   const responds = input.input.replies && hasResponse;
@@ -141,21 +148,24 @@ function planOf(
   const handler = written && !responds ? withDefaultKey(written, input.input.orderKeys) : written;
   const route = {
     name,
-    options: { ...options, batchSize },
+    options: { ...options, batchSize, ...(retry?.hasDefaultAttempts && { maxAttempts: retry.delaysMs.length + 1 }) },
     input,
     handler,
     output,
     deadLetter,
     guarantee,
-    order: inferOrder(input, output, handler?.keyOf !== undefined),
+    order: inferOrder({ input, output, handler, retry }),
     responds,
     positions,
     storedPositions,
     load,
     onError,
     schedule,
+    retry,
   };
-  return { ...route, delivery: deliveryPolicy(route) };
+  const plan = { ...route, delivery: deliveryPolicy(route) };
+  if (retry) retryPlanner(known.registry)!.check(plan, retry, problems.at("retry"));
+  return plan;
 }
 
 function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedInput | undefined {

@@ -3,6 +3,7 @@ import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { SOURCE_PART } from "../message/origin.ts";
 import type { HandlerPlan } from "./check-handler.ts";
+import type { RetryPlan } from "./check-retry.ts";
 import type { RouteOrder } from "./order.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedMiddleware, ResolvedOutput } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";
@@ -20,6 +21,7 @@ interface PlannedRoute {
   readonly storedPositions: object | undefined;
   readonly load: object | undefined;
   readonly onError: OnError;
+  readonly retry: RetryPlan | undefined;
 }
 
 /** What a source reveals only when it is open. See the members of `Consumer`. */
@@ -55,6 +57,7 @@ export function deliveryPolicy(route: PlannedRoute): DeliveryPolicy {
     losesAtStop,
     retries: !hasWaitingCallers && route.load === undefined,
     maxAttempts: options.maxAttempts,
+    ...(route.retry && { retryDelaysMs: route.retry.delaysMs }),
     hasDeadLetter: route.deadLetter !== undefined,
     hasLetterFile: route.deadLetter === undefined && !hasWaitingCallers,
     onInvalid: options.onError === "drop" ? "tolerate" : route.onError,
@@ -88,7 +91,8 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   // A nack would rewind a log over finished messages, and put a queue's message behind newer ones.
   const isLog = source.orderedCommit && !acksIndividually;
   const mayNack = afterNack === "redelivered" && !isLog && route.order.scope === "none";
-  const giveBack = mayNack ? "nack" : "retry";
+  // A redelivery would start the delays of `retry` again.
+  const giveBack = mayNack && !route.retry?.hasDefaultAttempts ? "nack" : "retry";
 
   // Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can.
   const commitsOvertake = acksIndividually && repliesOvertake(route) && route.input.middlewares.every(isOneToOne);

@@ -1,4 +1,6 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
+import type { HandlerPlan } from "./check-handler.ts";
+import type { RetryPlan } from "./check-retry.ts";
 import { mention } from "./label.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
@@ -6,7 +8,7 @@ import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.
 export interface RouteOrder {
   /**
    * - `all`: nothing overtakes a failed message.
-   * - `key`: no message with the same key of the handler does.
+   * - `key`: no message with the same key does.
    * - `none`: later messages continue.
    */
   readonly scope: "all" | "key" | "none";
@@ -14,6 +16,13 @@ export interface RouteOrder {
   readonly reason: string;
   /** What the order depends on outside the route, as a clause. */
   readonly condition?: string | undefined;
+}
+
+interface OrderedRoute {
+  readonly input: ResolvedInput;
+  readonly output: ResolvedOutput;
+  readonly handler: HandlerPlan | undefined;
+  readonly retry: RetryPlan | undefined;
 }
 
 /** Whether writing an old message after a newer one leaves the sink with the old value. */
@@ -35,7 +44,7 @@ export function readerCondition(source: ResolvedEndpoint): string | undefined {
   return sourceOrder(source.input!) === "single-reader" ? `${mention(source)} has no other reader` : undefined;
 }
 
-export function inferOrder(input: ResolvedInput, output: ResolvedOutput, hasHandlerKey: boolean): RouteOrder {
+export function inferOrder({ input, output, handler, retry }: OrderedRoute): RouteOrder {
   const order = sourceOrder(input.input);
   const condition = readerCondition(input);
   const { keepsOrder } = input.input;
@@ -45,11 +54,14 @@ export function inferOrder(input: ResolvedInput, output: ResolvedOutput, hasHand
   if (order === "none") obstacle = `${mention(input)} is unordered`;
   else if (input.input.listener) obstacle = `${mention(input)} returns a failure to its caller`;
 
+  // The user has named the messages that depend on each other, so the others need not wait for a long retry.
+  if (retry?.key !== undefined) return { scope: "key", reason: "retry has a key", condition };
   if (requirement && !obstacle) return { scope: "all", reason: requirement, condition };
-  if (hasHandlerKey) return { scope: "key", reason: "the handler has a key", condition };
+  if (handler?.keyOf) return { scope: "key", reason: "the handler has a key", condition };
   // Whoever reads the output applies the changes. Concurrent requests have no order that could be kept.
   if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
+  if (retry?.keyOf) return { scope: "key", reason: `retry uses the key of ${mention(input)}`, condition };
   return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
 }
 

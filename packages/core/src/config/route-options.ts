@@ -50,6 +50,7 @@ export const ROUTE_FIELDS: readonly (keyof RouteConfig)[] = [
   "required_delivery",
   "on_error",
   "dead_letter",
+  "retry",
 ];
 
 export function isRouteField(name: string): boolean {

@@ -2,6 +2,7 @@ import type { Guarantee } from "./capabilities.ts";
 import type { Side } from "./context.ts";
 import type { OnError } from "./disposition.ts";
 import type { HandlerConfig } from "./handler.ts";
+import type { RetryConfig } from "./retry.ts";
 import type { ScheduleConfig } from "./schedule.ts";
 
 /**
@@ -111,7 +112,12 @@ export interface RouteConfig {
   readonly on_error?: OnError;
   /** Receives each message that fails in an input middleware, the handler or the output, unless a `dlq` takes it. */
   readonly dead_letter?: EndpointConfig<"output">;
-  /** Attempts after which a transient failure becomes a dead letter or goes back to the source. An outage uses none. Default: 10. */
+  /** The delays between the attempts of a message, and where it waits. Default: a backoff from 20 ms to 10 s, in memory. */
+  readonly retry?: readonly string[] | RetryConfig;
+  /**
+   * Attempts after which a transient failure becomes a dead letter or goes back to the source. An outage uses none. Default: 10,
+   * or one more than `retry` has delays.
+   */
   readonly max_attempts?: number;
   /** Reading pauses while this many payload bytes are in flight. Default: 64 MiB. */
   readonly max_in_flight_bytes?: number;

@@ -362,6 +362,8 @@ export interface PluginServices {
     compile(key: string): (batch: MessageBatch, index: number) => string | undefined;
   };
   readonly scheduler: Scheduler;
+  /** A `RetryPlanner` of `@mqb/core/unstable`. */
+  readonly retry: object;
   /** Compiles the expressions of `filter`, `switch` and other components. */
   readonly expressions: ExpressionCompiler;
 }

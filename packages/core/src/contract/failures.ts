@@ -48,6 +48,8 @@ export interface FailurePolicy {
   readonly retries: boolean;
   /** The route's `max_attempts`. */
   readonly maxAttempts: number;
+  /** The delays of the route's `retry`, which replace the backoff of transient failures. The last one repeats. */
+  readonly retryDelaysMs?: readonly number[];
   readonly hasDeadLetter: boolean;
   /** The route has no `dead_letter`, and saves a message that it would lose in a file in its folder. */
   readonly hasLetterFile: boolean;

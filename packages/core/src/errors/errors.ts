@@ -105,7 +105,7 @@ export const coreErrors = defineErrors("MQB_CORE", {
   KEEPS_FAILING: retryable<{ record: string }>((p) => `${p.record} keeps failing`),
   TARGET_BROKEN: retryable<{ count: number }>(
     (p) => `${p.count} messages in a row have failed at their last attempt`,
-    "fix the cause; until a message succeeds, the route dead-letters or nacks only one a minute",
+    "fix the cause; after 100 in a row, the route dead-letters or nacks only one a minute until a message succeeds",
   ),
   NOT_JSON: permanent<{ id: string; reason: string }>(
     (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,

@@ -6,6 +6,7 @@ import { GuardedKeys } from "./open/provenance.ts";
 import { type Reentry, shareForReplay } from "./open/reentry.ts";
 import type { BridgeScope, OpenScope } from "./open/scope.ts";
 import { afterOpen } from "../config/delivery-policy.ts";
+import { overwrites } from "../config/order.ts";
 import type { ResolvedEndpoint } from "../config/resolve.ts";
 import { withDescendants } from "../config/stored-positions.ts";
 import { orAborted } from "../contract/abort.ts";
@@ -23,6 +24,7 @@ import { HANDLER, progressAt } from "./failure/passed-steps.ts";
 import { RouteRequests, sendsErrorReplies } from "./failure/requests.ts";
 import { LETTERS_PATH, RouteLetters } from "./failure/route-letters.ts";
 import type { RouteContext } from "./flow/context.ts";
+import { keyReaderOf } from "./handler/handler.ts";
 import { throughHandler } from "./handler/replay.ts";
 import { Pump } from "./pump.ts";
 import { Injector } from "./source/injector.ts";
@@ -217,7 +219,9 @@ export class Connection {
     const remaining = settings.remaining();
 
     // The route itself keeps the order of each key, but it cannot see a failure that a middleware retries or merges.
-    const keepsOrder = plan.order.scope === "all" || (plan.order.scope === "key" && hasLayers(plan.output));
+    // Nor can it see the order within one write, which matters if that replaces records.
+    const hidesOrder = hasLayers(plan.output) || (plan.retry?.key !== undefined && overwrites(plan.output.output));
+    const keepsOrder = plan.order.scope === "all" || (plan.order.scope === "key" && hidesOrder);
     const deferrals = withDescendants(plan.output).map(({ output }) => output?.defersAcks);
     const defersAcks = !plan.load && deferrals.some(Boolean);
     const isBrief = !deferrals.includes(true);
@@ -237,7 +241,7 @@ export class Connection {
       positions: plan.positions,
       failsToRoute: !plan.deadLetter,
       keepsOrder,
-      hasKeyOrder: plan.handler?.keyOf !== undefined || source.changes || source.keepsOrder !== undefined,
+      hasKeyOrder: keyReaderOf(plan) !== undefined || source.changes || source.keepsOrder !== undefined,
       allowFaultInjection,
       hasHandler: handler !== undefined,
 

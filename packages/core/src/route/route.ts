@@ -16,6 +16,7 @@ import { Wakeup } from "../util/async.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { Advice, type RouteSyntax } from "./failure/advice.ts";
 import { Attempts, RetryLog } from "./failure/attempts.ts";
+import { BROKEN_TARGET } from "./failure/decide.ts";
 import { connectionEndOf } from "./failure/interpret.ts";
 import { type HandlerCaller, openHandler } from "./handler/caller.ts";
 import { createBackoff, describeReconnect, OpenTimeout } from "./reconnect.ts";
@@ -371,6 +372,10 @@ export class RouteRun {
     });
     if (load && end.reason === "stopped")
       end = { reason: "failed", error: coreErrors.LOAD_DISCARDED({ reason: "the route was stopped" }) };
+
+    // No later message will show whether the target works, and a wrong URL must not look like a successful drain.
+    const broken = end.reason === "drained" && this.settings.attempts.brokenStep(BROKEN_TARGET.suspect + 1);
+    if (broken) end = { reason: "failed", error: broken.error };
 
     await this.backlog.close();
     await disposeSessions({ ...this.settings, route: this.name });

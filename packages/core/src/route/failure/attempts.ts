@@ -2,11 +2,13 @@ import type { Clock } from "../../util/clock.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { FailingMessage, FailureCircumstances, Retries, RouteStep, Verdict } from "../../contract/failures.ts";
 import type { Logger } from "../../contract/log.ts";
+import type { Waiting } from "../../contract/retry.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { codeOf, describeError, findMqbError, outageOf, rootCause } from "../../errors/mqb-error.ts";
 import type { Advice } from "./advice.ts";
 import {
   BROKEN_TARGET,
+  besideSuccesses,
   decide,
   type Failure,
   failureOf,
@@ -35,6 +37,10 @@ interface Tracked extends RetriedMessage {
   readonly record: string;
   /** The step's count of successes at the first failure. */
   readonly successesBefore: number;
+  /** That count at the latest failure. */
+  successesAtFailure: number;
+  /** The time of the first failure, in Unix milliseconds. */
+  readonly since: number;
   failures: number;
   attempts: number;
   error: unknown;
@@ -49,6 +55,11 @@ interface Streak {
   readonly message: Tracked;
   readonly at: number;
   readonly successes: number;
+}
+
+interface StepProblem {
+  readonly step: RouteStep;
+  readonly error: unknown;
 }
 
 export interface AttemptsSettings {
@@ -98,13 +109,24 @@ export class Attempts implements Retries {
   }
 
   /** Why the route is unhealthy, if a message keeps failing or a step is broken. */
-  get problem(): { readonly step: RouteStep; readonly error: unknown } | undefined {
+  get problem(): StepProblem | undefined {
     for (const { step, record, failures, error } of this.held) {
       if (failures >= UNHEALTHY_FAILURES)
         return { step, error: coreErrors.KEEPS_FAILING({ record }, { cause: error }) };
     }
 
-    const streak = this.openStreaks().find(({ count }) => count >= BROKEN_TARGET.inARow);
+    return this.brokenStep(BROKEN_TARGET.suspect);
+  }
+
+  /** The messages that wait in memory for another attempt. */
+  get waiting(): Waiting {
+    const [oldest] = this.held;
+    return { messages: this.held.size, since: oldest?.since };
+  }
+
+  /** Describes a step that has let at least this many messages go since its last success. */
+  brokenStep(inARow: number): StepProblem | undefined {
+    const streak = this.openStreaks().find(({ count }) => count >= inARow);
     if (!streak) return undefined;
     const { count, message } = streak;
     return { step: message.step, error: coreErrors.TARGET_BROKEN({ count }, { cause: message.error }) };
@@ -115,6 +137,8 @@ export class Attempts implements Retries {
       step,
       record,
       successesBefore: this.successes[step],
+      successesAtFailure: Number.POSITIVE_INFINITY,
+      since: this.settings.clock.now(),
       failures: 0,
       attempts: 0,
       error: undefined,
@@ -142,8 +166,11 @@ export class Attempts implements Retries {
 
   private failed(message: Tracked, error: unknown, circumstances: FailureCircumstances = {}): Verdict {
     const policy = this.settings.policy();
-    const failure = failureOf(error, message.step, circumstances);
-    message.isOutage = outageOf(error) !== undefined;
+    const successes = this.successes[message.step];
+    const reported = failureOf(error, message.step, circumstances);
+    const failure = successes > message.successesAtFailure ? besideSuccesses(reported, error) : reported;
+    message.successesAtFailure = successes;
+    message.isOutage = failure === reported && outageOf(error) !== undefined;
     // A first transient failure is probably momentary, so the group stays together for one more send.
     message.suspectsMessage = failure.class === "invalid" || (failure.class === "transient" && message.failures > 0);
 
@@ -160,7 +187,6 @@ export class Attempts implements Retries {
       this.pausedUntil = Math.max(this.pausedUntil, now + pauseMs);
       this.reportRetry(message);
     } else if (verdict.route === "continue") {
-      const successes = this.successes[message.step];
       this.streaks.set(message.step, { count: history.letGoInARow + 1, message, at: now, successes });
     }
     return verdict;

@@ -7,14 +7,15 @@
 //
 // 1. A queue gets a message back with a nack. A log or an ordered route retries it in place. Other sources would lose it.
 // 2. A message answers only for itself, so `TaskList` halves a group that has failed together.
-// 3. After three dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
+// 3. After 100 dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
 // 4. Without dead_letter, a message that its verdict would lose is first saved in the route's letter file.
+// 5. If a server is overloaded for one message while it accepts others, that is no outage, but a transient failure.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
 import type { FailureCircumstances, FailurePolicy, RouteStep, Verdict } from "../../contract/failures.ts";
 import { classify, type FailureClass } from "../../errors/classify.ts";
-import { codeOf, findMqbError, isExhausted, kindOf, requestedDelay } from "../../errors/mqb-error.ts";
+import { codeOf, findMqbError, isExhausted, kindOf, outageOf, requestedDelay } from "../../errors/mqb-error.ts";
 
 /** Ten attempts take about ten seconds. */
 const BACKOFF = { initialMs: 20, maxMs: 10_000 };
@@ -29,8 +30,11 @@ export const MAX_REQUESTED_DELAY_MS = 15 * 60_000;
  * per minute.
  */
 const DRAIN_OUTAGE = { failures: 10, throttledMs: 75_000 };
-/** So many dead letters or nacks in a row suggest that the target is broken. From then on, one is allowed per interval. */
-export const BROKEN_TARGET = { inARow: 3, intervalMs: 60_000 };
+/**
+ * After `inARow` dead letters or nacks in a row, the target counts as broken, and one is allowed per interval. Bad data arrives
+ * in runs too, so a streak of `suspect` only makes the route unhealthy, and a longer one fails a drain that ends in it.
+ */
+export const BROKEN_TARGET = { suspect: 3, inARow: 100, intervalMs: 60_000 };
 
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
 const UNAPPLIED_CHANGE_CODES: readonly unknown[] = ["MQB_CHANGE_NOT_ENABLED", "MQB_CHANGE_NOT_APPENDED"];
@@ -85,6 +89,12 @@ export function failureOf(error: unknown, step: RouteStep, circumstances: Failur
   };
 }
 
+/** Applies rule 5 to a message that has failed before, if another one has passed the step since. */
+export function besideSuccesses(failure: Failure, error: unknown): Failure {
+  const isOwn = failure.class === "outage" && outageOf(error) === "overloaded";
+  return isOwn && !failure.isThrottled && !failure.needsReconnect ? { ...failure, class: "transient" } : failure;
+}
+
 /** Decides what becomes of a failed message and of its route. It is pure: it reads no clock, and neither logs nor counts. */
 export function decide(policy: FailurePolicy, failure: Failure, history = FIRST_FAILURE): Verdict {
   const verdict = verdictFor(policy, failure, history);
@@ -131,13 +141,13 @@ function afterTransient(policy: FailurePolicy, failure: Failure, history: Histor
   if (!mayRetry(policy, failure)) return giveBack(policy, "continue");
 
   if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
-  if (history.attempts < policy.maxAttempts && !failure.isExhausted) return retry(failure, history.attempts);
+  if (history.attempts < policy.maxAttempts && !failure.isExhausted) return nextAttempt(policy, failure, history);
 
   // Rule 3: limit what a broken target sends to the dead letters or back to the source.
   if (history.letGoInARow >= BROKEN_TARGET.inARow) {
     if (isDrain) return giveBack(policy, "fail");
     const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
-    if (isTooSoon && policy.afterNack !== "lost") return retry(failure, history.attempts);
+    if (isTooSoon && policy.afterNack !== "lost") return nextAttempt(policy, failure, history);
   }
 
   if (hasDeadLetter) return DEAD_LETTER;
@@ -145,7 +155,7 @@ function afterTransient(policy: FailurePolicy, failure: Failure, history: Histor
   // Rule 1. A drain stops only at a message that the source keeps.
   if (afterLastAttempt === "drop") return giveBack(policy, "continue");
   if (isDrain) return giveBack(policy, "fail");
-  if (afterLastAttempt === "retry") return retry(failure, history.attempts);
+  if (afterLastAttempt === "retry") return nextAttempt(policy, failure, history);
   return { message: "nack", route: "continue", delayMs: failure.isExhausted ? backoffMs(failure, Infinity) : 0 };
 }
 
@@ -165,6 +175,14 @@ export function mayRetry(policy: FailurePolicy, { hasCaller, hasRequester }: Fai
 /** @param failures The number of failures by which the delay has grown, from 1. */
 function retry(failure: Failure, failures: number): Verdict {
   return { message: "retry", route: "continue", delayMs: backoffMs(failure, failures) };
+}
+
+/** Retries a transient failure after the route's own delay, if it has `retry`. */
+function nextAttempt({ retryDelaysMs: delays }: FailurePolicy, failure: Failure, { attempts }: History): Verdict {
+  if (!delays) return retry(failure, attempts);
+
+  const delayMs = Math.max(requestedMs(failure), delays[Math.min(attempts, delays.length) - 1]!);
+  return { message: "retry", route: "continue", delayMs };
 }
 
 /** Nacks a message. If its source cannot redeliver it, it goes to `dead_letter`, or else rule 4 applies. */
@@ -204,6 +222,10 @@ function hasLastedTooLong({ maxAttempts }: FailurePolicy, failure: Failure, { ou
   return outages >= Math.max(DRAIN_OUTAGE.failures, maxAttempts);
 }
 
-function backoffMs({ retryAfterMs = 0 }: Failure, failures: number): number {
-  return Math.max(Math.min(retryAfterMs, MAX_REQUESTED_DELAY_MS), backoffDelay(BACKOFF, failures - 1));
+function backoffMs(failure: Failure, failures: number): number {
+  return Math.max(requestedMs(failure), backoffDelay(BACKOFF, failures - 1));
+}
+
+function requestedMs({ retryAfterMs = 0 }: Failure): number {
+  return Math.min(retryAfterMs, MAX_REQUESTED_DELAY_MS);
 }

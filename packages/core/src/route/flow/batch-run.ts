@@ -107,7 +107,7 @@ export class BatchRun {
       if (!handler && turn.pending) await turn.pending;
 
       const sendsWhole = !handler && !earlierWork && pacer.sliceSize >= batch.length && this.mayWrite;
-      if (sendsWhole) {
+      if (sendsWhole && tasks.maySendWhole) {
         const outcomes = await this.send(batch);
         if (!outcomes || outcomes.every(isSuccess)) return this.countSuccesses(outcomes);
 

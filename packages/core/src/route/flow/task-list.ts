@@ -41,10 +41,10 @@ export class TaskList {
   unfinished: readonly Task[] = [];
   /** The finished messages that may be acknowledged ahead of the others, and have not been. */
   unreported: Task[] = [];
-  /** By index. `undefined` if the route's handler has no key. */
-  readonly keys: readonly (string | undefined)[] | undefined;
+  /** By index. `undefined` if the route has no key. */
+  keys: readonly (string | undefined)[] | undefined;
   /** By index, for the messages that have a key. */
-  readonly claims: readonly (KeyClaim | undefined)[];
+  claims: readonly (KeyClaim | undefined)[] = [];
   /** No message from this index on starts, and once it is set nothing is retried. */
   haltAt = Number.POSITIVE_INFINITY;
   /** Set if a verdict ends the connection or the route. */
@@ -54,26 +54,35 @@ export class TaskList {
   generation = 0;
   private readonly batch: MessageBatch;
   private readonly assignment: Assignment;
+  private readonly wakeup: Wakeup;
   private readonly context: FlowContext;
   /** See `FailureCircumstances.hasCaller`. */
   private readonly hasCaller: boolean;
   /** `unfinished` has a task that must be replaced by its parts. */
   private hasSplit = false;
 
-  /** Joins the queue of each key, so create the lists in the order of receipt. `wakeup` is woken when a key becomes free. */
+  /** Create the lists in the order of receipt. `wakeup` is woken when a key becomes free. */
   constructor(batch: MessageBatch, assignment: Assignment, wakeup: Wakeup, context: FlowContext) {
     this.batch = batch;
     this.assignment = assignment;
+    this.wakeup = wakeup;
     this.context = context;
     this.hasCaller = context.injector?.isInjected(batch) ?? false;
-    this.keys = keysOf(batch, context.plan);
-    this.claims = this.keys?.map((key) => (key === undefined ? undefined : assignment.keys.add(key, wakeup))) ?? [];
+    if (context.handler) this.joinKeyQueues();
+  }
+
+  /** Whether the order of keys allows one send of the whole batch. Ask in its turn, on a route without a handler. */
+  get maySendWhole(): boolean {
+    const { pacer, plan } = this.context;
+    return !plan.retry?.keyOf || (this.assignment.keys.isEmpty && !pacer.writesEachMessage);
   }
 
   /** Creates one task per message. Those with work from an earlier delivery skip the steps that they have passed. */
   create(earlierWork?: EarlierWork): void {
     const state = this.context.handler ? "new" : "ready";
     const tasks: Task[] = [];
+    // Without a handler, the batch still has its turn now. A batch that was sent whole has not needed its keys.
+    if (!this.context.handler) this.joinKeyQueues();
 
     for (let index = 0; index < this.batch.length; index++) {
       const task = new Task(index, this.keys?.[index], state);
@@ -250,6 +259,12 @@ export class TaskList {
     if (claim) this.assignment.keys.finished(claim);
   }
 
+  private joinKeyQueues(): void {
+    const { assignment, batch, context, wakeup } = this;
+    this.keys = keysOf(batch, context.plan);
+    this.claims = this.keys?.map((key) => (key === undefined ? undefined : assignment.keys.add(key, wakeup))) ?? [];
+  }
+
   private applyOutcomes(tasks: readonly Task[], outcomes: readonly SendOutcome[]): void {
     const now = this.context.clock.monotonic();
     const lastWritten = outcomes.findLastIndex(isWritten);
@@ -309,7 +324,10 @@ export class TaskList {
   private suspectsSink({ failure }: Task): boolean {
     const { plan, pacer } = this.context;
     if (pacer.writesEachMessage) return false;
-    return plan.input.input.changes || failure?.isOutage === true || (failure?.attempts ?? 0) < BLOCKING_ATTEMPTS;
+
+    // The delays of `retry` are long, so later messages wait only while the route searches for the one that fails.
+    const blockingAttempts = plan.retry ? 1 : BLOCKING_ATTEMPTS;
+    return plan.input.input.changes || failure?.isOutage === true || (failure?.attempts ?? 0) < blockingAttempts;
   }
 
   /**

@@ -1,3 +1,4 @@
+import type { KeyReader } from "../../config/check-handler.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { asError, isNotAttempted, kindOf } from "../../errors/mqb-error.ts";
@@ -75,8 +76,13 @@ export function handlerFailure(thrown: unknown): unknown {
   }
 }
 
-/** Returns the key of each message, or `undefined` if the route's handler has no key. */
-export function keysOf(batch: MessageBatch, { handler }: RoutePlan): (string | undefined)[] | undefined {
-  const keyOf = handler?.keyOf;
+/** Returns the reader of the key whose order the route keeps, if it has one. */
+export function keyReaderOf({ handler, retry }: RoutePlan): KeyReader | undefined {
+  return retry?.keyOf ?? handler?.keyOf;
+}
+
+/** Returns the key of each message, or `undefined` if the route has no key. */
+export function keysOf(batch: MessageBatch, plan: RoutePlan): (string | undefined)[] | undefined {
+  const keyOf = keyReaderOf(plan);
   return keyOf && Array.from({ length: batch.length }, (_, index) => keyOf(batch, index));
 }

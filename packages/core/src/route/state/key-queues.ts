@@ -42,6 +42,10 @@ export class KeyQueues {
   /** The newest claim to each key that has an unfinished message. */
   private readonly newest = new Map<string, KeyClaim>();
 
+  get isEmpty(): boolean {
+    return this.newest.size === 0;
+  }
+
   /** Adds one message, and returns its batch's claim. Add all messages of a batch before the next batch. */
   add(key: string, holder: Wakeup): KeyClaim {
     let claim = this.newest.get(key);

@@ -41,7 +41,7 @@ export interface StatusSources {
   readonly backlog: SourceBacklog | undefined;
   readonly accounting: Accounting;
   readonly drops: Drops;
-  readonly attempts: Pick<Attempts, "problem" | "retries">;
+  readonly attempts: Pick<Attempts, "problem" | "retries" | "waiting">;
   readonly health: HealthMonitor;
   readonly lag: LagTracker;
 }
@@ -66,6 +66,7 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   };
 
   if (plan.input.hints.scaling === "standby") status.isExclusive = true;
+  if (plan.retry) status.waiting = route.attempts.waiting;
   if (!route.hasEnded) status.lag = lagOf(route);
   if (lag.latency.count > 0) status.latency = lag.latency;
   if (route.startedAt !== undefined) status.startedAt = route.startedAt;

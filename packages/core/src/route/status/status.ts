@@ -1,6 +1,7 @@
 import type { SourceBacklog } from "../../contract/backlog.ts";
 import type { EndpointStatus } from "../../contract/endpoint.ts";
 import type { Histogram } from "../../contract/histogram.ts";
+import type { Waiting } from "../../contract/retry.ts";
 import type { RunSummary } from "../../contract/schedule.ts";
 import type { AccountingSnapshot, DropCount } from "./accounting.ts";
 
@@ -99,6 +100,8 @@ export interface RouteStatus {
   readonly reconnects: number;
   /** How often the route has retried a message after a transient failure. */
   readonly retries?: number;
+  /** Set if the route has `retry`. It includes the stored messages, which all replicas report. */
+  readonly waiting?: Waiting;
   readonly startedAt?: number;
   readonly inFlight: { readonly batches: number; readonly bytes: number };
   readonly input?: EndpointStatus;

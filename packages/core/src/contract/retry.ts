@@ -1,0 +1,24 @@
+import type { HandlerOptions } from "./handler.ts";
+
+/** The `retry` of a route. A list is short for `{ after }`. */
+export interface RetryConfig {
+  /** The delay before each further attempt after a transient failure, such as `["1s", "1m", "1h"]`. */
+  readonly after: readonly string[];
+  /**
+   * Where a message waits for a delay above 10 seconds: the URL of a SQLite, PostgreSQL or MySQL database, which requires
+   * `@mqb/retry`, or `none` for memory.
+   */
+  readonly store?: string | null | undefined;
+  /** Later messages with the same key wait behind a failed one, and all others pass it. Default: the handler's, else the source's. */
+  readonly key?: HandlerOptions["key"] | null;
+}
+
+/** A message waits in memory for delays up to this one, even if the route has a store. */
+export const MAX_MEMORY_DELAY_MS = 10_000;
+
+/** Messages that wait for another attempt, or behind one that does. */
+export interface Waiting {
+  readonly messages: number;
+  /** When the oldest began to wait, in Unix milliseconds. Absent if none waits. */
+  readonly since?: number | undefined;
+}

@@ -1,0 +1,27 @@
+import { readDuration } from "@mqb/sdk/tables";
+import { configuredKey, MAX_MEMORY_DELAY_MS, type RetryPlan, type RetryPlanner } from "@mqb/sdk/unstable";
+import { readRetry } from "./config.ts";
+import { checkCombinations } from "./refusals.ts";
+
+/** Validates the `retry` of a route, which core carries out. */
+export const retryPlanner: RetryPlanner = {
+  plan(route, problems) {
+    const config = readRetry(route.raw["retry"], problems);
+    if (!config) return undefined;
+
+    const key = config.key ?? undefined;
+    const retry: RetryPlan = {
+      after: config.after,
+      delaysMs: config.after.map((delay) => Math.ceil(readDuration(delay)!)),
+      hasDefaultAttempts: route.raw["max_attempts"] == null,
+      key,
+      keyOf: key === undefined ? undefined : configuredKey(key, route.registry, problems.at("key")),
+      store: undefined,
+    };
+
+    const needsStore = config.store != null || retry.delaysMs.some((ms) => ms > MAX_MEMORY_DELAY_MS);
+    if (!needsStore || config.store === "none") return { retry, input: route.input };
+    return problems.error("MQB_CONFIG_VALUE", "a delay above 10s needs a store", "set store: none to wait in memory");
+  },
+  check: checkCombinations,
+};

@@ -1,0 +1,42 @@
+import type { Problems, RetryPlan, RoutePlan } from "@mqb/sdk/unstable";
+
+type Refusal = readonly [message: string, hint: string];
+
+/** Reports the first thing in a route that its `retry` cannot be combined with. */
+export function checkCombinations(plan: RoutePlan, retry: RetryPlan, problems: Problems): void {
+  const refusal = ofDelays(plan) ?? ofKey(plan, retry);
+  if (refusal) problems.error("MQB_CONFIG_VALUE", ...refusal);
+}
+
+function ofDelays({ delivery, load, responds, output }: RoutePlan): Refusal | undefined {
+  if (load) return ["the target writes the whole drain as one unit, so no single message is retried", "remove retry"];
+  if (responds || !delivery.retries)
+    return [
+      "the senders of this route wait for its answer, so it cannot retry their messages later",
+      "write the messages to a queue, and give retry to a second route that reads it",
+    ];
+  if (hasRetryStep(output))
+    return [
+      "the route has both retry and a retry step, whose attempts would multiply",
+      "remove the step, and write all delays in the route's retry",
+    ];
+  return undefined;
+}
+
+function hasRetryStep({ middlewares, children }: Pick<RoutePlan["output"], "middlewares" | "children">): boolean {
+  // The endpoints of middlewares, such as that of a `dlq`, get other messages.
+  const branches = children.filter((child) => !middlewares.some((one) => one.children.includes(child)));
+  return middlewares.some(({ definition }) => definition.commands?.role === "retry") || branches.some(hasRetryStep);
+}
+
+function ofKey({ input, handler }: RoutePlan, { key }: RetryPlan): Refusal | undefined {
+  if (key === undefined) return undefined;
+  if (input.input.changes)
+    return ["retry.key would let change events pass each other, which breaks their transactions", "remove retry.key"];
+  if (handler?.key !== undefined && String(handler.key) !== String(key))
+    return [
+      "retry.key differs from the key of the handler, and a route keeps the order of only one key",
+      "remove the key of the handler, which then uses retry.key",
+    ];
+  return undefined;
+}
