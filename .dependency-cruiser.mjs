@@ -43,6 +43,7 @@ const LAYERS = {
     "template/",
     "tables/values/",
     "metrics.ts",
+    "retry-store.ts",
     "errors.ts",
     "async.ts",
     "pattern.ts",

@@ -475,6 +475,9 @@ importers:
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
       '@mqb/schedule':
         specifier: workspace:*
         version: link:../../plugins/schedule
@@ -2205,6 +2208,31 @@ importers:
       '@mqb/sqlite':
         specifier: workspace:*
         version: link:../sqlite
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+
+  plugins/retry:
+    dependencies:
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
+    devDependencies:
+      '@mqb/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../lookup
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+      '@mqb/standard':
+        specifier: workspace:*
+        version: link:../standard
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit

@@ -31,7 +31,13 @@ export { referencesSourceMetadata } from "./config/metadata-references.ts";
 export type { RoutePlan } from "./config/check-route.ts";
 export { Problems } from "./config/problems.ts";
 export { expressionsOf, type ResolvedInput, type ResolvedMiddleware, resolveEndpoint } from "./config/resolve.ts";
-export { letterFilePath, ROUTE_PREFIX, routeFolder, routePositionName } from "./config/route-folder.ts";
+export {
+  letterFilePath,
+  ROUTE_PREFIX,
+  routeFolder,
+  routePositionName,
+  waitingFilePath,
+} from "./config/route-folder.ts";
 export { validate } from "./config/validate.ts";
 export { isShortRoute } from "./config/short-form.ts";
 export { isWebhookSignature } from "./util/webhook-signatures.ts";
@@ -44,7 +50,14 @@ export { markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
-export { LETTER_VERSION, progressOf, sourceMetadataOf, redeliveryKey } from "./route/failure/letter-format.ts";
+export {
+  LETTER_VERSION,
+  fromEnvelope,
+  progressOf,
+  sourceMetadataOf,
+  redeliveryKey,
+  toEnvelope,
+} from "./route/failure/letter-format.ts";
 export { HANDLER, optionsDigest, type PlannedStep, stepId, stepsBefore } from "./route/failure/passed-steps.ts";
 export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";

@@ -5,8 +5,8 @@ export type Totals = Pick<RouteResult, "accounting" | "drops">;
 
 export function addTotals(first: Totals, second: Totals): Totals {
   const accounting = { ...first.accounting };
-  for (const name of Object.keys(accounting) as (keyof AccountingSnapshot)[])
-    accounting[name] += second.accounting[name];
+  for (const name of Object.keys(second.accounting) as (keyof AccountingSnapshot)[])
+    accounting[name] = (accounting[name] ?? 0) + second.accounting[name]!;
   const keyOf = ({ code, saved }: Totals["drops"][number]): string => `${code} ${saved}`;
   const drops = new Map(first.drops.map((drop) => [keyOf(drop), drop]));
   for (const drop of second.drops) {

@@ -93,6 +93,7 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   const mayNack = afterNack === "redelivered" && !isLog && route.order.scope === "none";
   // A redelivery would start the delays of `retry` again.
   const giveBack = mayNack && !route.retry?.hasDefaultAttempts ? "nack" : "retry";
+  const withoutStore = afterNack === "lost" ? "drop" : giveBack;
 
   // Commits that queue behind one slow request would reach their limit and stop a responder, so it avoids them if it can.
   const commitsOvertake = acksIndividually && repliesOvertake(route) && route.input.middlewares.every(isOneToOne);
@@ -101,7 +102,7 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   const isRereadable = source.orderedCommit && afterNack === "redelivered";
 
   return {
-    afterLastAttempt: afterNack === "lost" ? "drop" : giveBack,
+    afterLastAttempt: route.retry?.store ? "retry" : withoutStore,
     limitsDeliveries: facts.limitsDeliveries ?? false,
     acksCumulatively: isLog || route.order.scope === "all",
     givesUp: isDrain || (failIfStuck && finite),

@@ -2,6 +2,7 @@ import { EMPTY_BATCH, type MessageBatch } from "../message/batch.ts";
 import type { Metadata } from "../message/message.ts";
 import type { Disposition, Outcome } from "./disposition.ts";
 import type { TableDescription } from "./table.ts";
+import type { Waiting } from "./retry.ts";
 
 /** A received batch and the function that settles it. An empty batch is valid and has no special meaning. */
 export interface Delivery {
@@ -158,6 +159,8 @@ export interface EndpointStatus {
   readonly progress?: { readonly position: number; readonly total: number };
   /** For a source that mirrors tables: the state of each. */
   readonly tables?: readonly TableStatus[];
+  /** For the source of a route with `retry`: the messages in its store. */
+  readonly waiting?: Waiting;
   /** Why the endpoint is unhealthy. */
   readonly error?: string;
   /** Further values for operators. They must be serializable as JSON. */

@@ -1,4 +1,5 @@
 import type { Message } from "../message/message.ts";
+import type { Ticket } from "../message/ticket.ts";
 import type { Disposition, OnError, Outcome } from "./disposition.ts";
 
 /** A part of a route in which a message can fail. `input` and `output` include their middlewares. */
@@ -67,13 +68,14 @@ export interface FailurePolicy {
 export interface Verdict {
   /**
    * - `retry`: try it again.
+   * - `postpone`: acknowledge it. Its `Ticket` has it stored first, and tried again later.
    * - `dead_letter`: write it to the route's `dead_letter`.
    * - `reject`: discard it as invalid. A broker may move it to its own dead-letter queue.
    * - `return`: give the error to the caller who waits for it.
    * - `nack`: give it back to the source.
    * - `drop`: like `nack`, but the source cannot redeliver it, so it counts as dropped.
    */
-  readonly message: "retry" | "dead_letter" | "reject" | "return" | "nack" | "drop";
+  readonly message: "retry" | "postpone" | "dead_letter" | "reject" | "return" | "nack" | "drop";
   readonly route: "continue" | "reconnect" | "fail" | "end";
   /** Milliseconds to wait before a `retry` or a `nack`. Default: 0. */
   readonly delayMs?: number;
@@ -115,8 +117,11 @@ export interface FailingMessage {
 
 /** Counts the attempts of a route's failing messages. */
 export interface Retries {
-  /** @param record Names the message, such as `offset 5 of partition 0 of orders`. */
-  track(step: RouteStep, record: string): FailingMessage;
+  /**
+   * @param record Names the message, such as `offset 5 of partition 0 of orders`.
+   * @param ticket Without it, the verdict is never `postpone`.
+   */
+  track(step: RouteStep, record: string, ticket?: Ticket): FailingMessage;
   /** Reports that messages have passed a step, which shows that the step itself works. */
   succeeded(step: RouteStep): void;
 }

@@ -107,6 +107,10 @@ export const coreErrors = defineErrors("MQB_CORE", {
     (p) => `${p.count} messages in a row have failed at their last attempt`,
     "fix the cause; after 100 in a row, the route dead-letters or nacks only one a minute until a message succeeds",
   ),
+  RETRY_REMOVED: config<{ file: string }>(
+    (p) => `messages of this route wait in the store that ${p.file} names, but the route no longer has that store`,
+    "restore `retry` and its `store` until no message waits; to abandon the messages, delete that file",
+  ),
   NOT_JSON: permanent<{ id: string; reason: string }>(
     (p) => `the payload of message ${p.id} is not valid JSON: ${p.reason}`,
     "for another format, read message.text() or message.payload, or give the typed handler a parse function",

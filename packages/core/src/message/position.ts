@@ -1,3 +1,5 @@
+import type { Ticket } from "./ticket.ts";
+
 /** The offsets from `from` up to, but not including, `to`. */
 export interface OffsetRange {
   readonly from: bigint;
@@ -66,6 +68,8 @@ export interface SourcePosition {
   readonly table?: string | undefined;
   /** Set for each part of a split message except the first. `split` names the step, and the part that it divided. */
   readonly part?: { readonly split: string; readonly index: number } | undefined;
+  /** Set by the store of a route's `retry`. Its positions have no meaning apart from this. */
+  readonly ticket?: Ticket | undefined;
 }
 
 /** Returns `undefined` for a message that must be written whatever a sink has stored, such as a row of a `capture_all` snapshot. */

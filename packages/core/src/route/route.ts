@@ -1,8 +1,11 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { disposeSessions } from "./open/close.ts";
 import type { Reentry } from "./open/reentry.ts";
 import type { BridgeScope } from "./open/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
+import { waitingFilePath } from "../config/route-folder.ts";
 import { orAborted, sleep } from "../contract/abort.ts";
 import type { Backoff } from "../contract/backoff.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
@@ -127,6 +130,8 @@ export class RouteRun {
   private readonly bridge: BridgeScope;
   private readonly unreachable: "fail" | "keep";
   private readonly wakeTimeoutMs: number | undefined;
+  /** It uses its folder, which a test does not. */
+  private readonly hasFolder: boolean;
   private readonly accounting: Accounting;
   private readonly advice: Advice;
   private readonly drops: Drops;
@@ -163,6 +168,7 @@ export class RouteRun {
     this.bridge = bridge;
     this.unreachable = plan.options.exitOnEmpty ? "fail" : (run.unreachable ?? "fail");
     this.wakeTimeoutMs = run.wakeTimeoutMs;
+    this.hasFolder = run.letterFile !== false;
     this.policy = plan.delivery;
     this.advice = new Advice(plan, bridge.syntax ?? { form: "library" });
     this.drops = new Drops(bridge.log, this.advice);
@@ -364,6 +370,11 @@ export class RouteRun {
     const { input, output, guarantee, handler, load } = this.plan;
     const { level, reason, summary = reason } = guarantee;
     this.bridge.log.info(`${input.label} → ${output.label}, ${level} (${summary})`);
+
+    // The waiting messages are acknowledged, so they would be lost unnoticed. A store checks the file itself.
+    const file = waitingFilePath(this.name);
+    const mustNotWait = !this.plan.retry?.store && !this.bridge.readOnly && this.hasFolder;
+    if (mustNotWait && existsSync(resolve(this.bridge.baseDir, file))) throw coreErrors.RETRY_REMOVED({ file });
     if (handler) await this.loadHandler();
 
     let end = await this.connectUntilEnd((outcome) => {

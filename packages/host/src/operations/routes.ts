@@ -319,6 +319,7 @@ const SEND_OUTCOMES = {
   deadLettered: "dead_lettered",
   rejected: "dropped",
   dropped: "dropped",
+  postponed: "postponed",
   nacked: "failed",
   unknown: "unknown",
 } as const;
@@ -332,7 +333,7 @@ export const routeSend = defineOperation({
     id: z.string(),
     acknowledged: z.boolean().describe("The route delivered, filtered, dead-lettered or dropped the message"),
     outcome: z
-      .enum(["delivered", "filtered", "deduplicated", "dead_lettered", "dropped", "failed", "unknown"])
+      .enum(["delivered", "filtered", "deduplicated", "dead_lettered", "postponed", "dropped", "failed", "unknown"])
       .describe("`unknown`: a step replaced it. A `failed` message is not sent again."),
     error: z.string().optional().describe("Why it failed or was dropped"),
     reply: messageSchema.optional(),

@@ -51,6 +51,11 @@ export class ReadAhead {
     return this.keepsPendingRead ? undefined : await this.abortRead();
   }
 
+  /** Ends the wait of `receiveWithin` now, as if it had timed out. */
+  endWait(): void {
+    this.settled.notify();
+  }
+
   /** The next `receive` rejects with this error. */
   failNext(error: unknown): void {
     const result = Promise.reject<Delivery>(error);

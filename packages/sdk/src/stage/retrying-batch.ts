@@ -157,7 +157,8 @@ export class RetryingBatch {
     const { error, isShared, failedAt } = entry.transient;
     const index = this.head;
     const record = this.received.locate?.(index) ?? `message ${this.received.id(index)}`;
-    this.failing ??= this.retries.track("input", record);
+    const ticket = this.received.positions?.(index)?.ticket;
+    this.failing ??= this.retries.track("input", record, ticket?.route === this.context.route ? ticket : undefined);
     const verdict = this.failing.failed(error, { isShared });
 
     if (verdict.message === "retry" || verdict.delayMs) this.retryAt = failedAt + (verdict.delayMs ?? 0);

@@ -28,6 +28,8 @@ export interface DueLayout<Row extends DueRow, Header extends object> {
   /** The version of the header and of the rows. */
   readonly format: StoredFormat;
   readonly columns: { readonly [Name in Exclude<keyof Row, keyof DueRow>]: ColumnKind };
+  /** An integer column that gets an index. */
+  readonly indexed?: keyof Row & string;
   /** The header of a new table. A stored header must have all of its members. */
   readonly header: Header;
 }
@@ -56,12 +58,13 @@ export class DueSql<Row extends DueRow> {
     this.select = `SELECT ${this.names.join(", ")} FROM ${table} WHERE`;
   }
 
-  /** The unique constraint is the index for due rows and claims. Unlike CREATE INDEX, it is the same in every dialect. */
-  get create(): string {
+  /** The unique constraints are the indexes, the first for due rows and claims. Unlike CREATE INDEX, they are the same in every dialect. */
+  create(indexed?: string): string {
     const { idType, textType, tableOptions } = this.dialect;
     const columns = this.columns.slice(1).map(([name, kind]) => `${name} ${kind === "text" ? textType : "BIGINT"}`);
     const all = [`id ${idType} NOT NULL PRIMARY KEY`, ...columns, `header ${textType}`];
-    return `CREATE TABLE IF NOT EXISTS ${this.table} (${all.join(", ")}, UNIQUE (claimed_until, due_at, id)) ${tableOptions}`;
+    const indexes = ["claimed_until, due_at", ...(indexed ? [indexed] : [])].map((names) => `UNIQUE (${names}, id)`);
+    return `CREATE TABLE IF NOT EXISTS ${this.table} (${[...all, ...indexes].join(", ")}) ${tableOptions}`;
   }
 
   /** Returns the statement that inserts or replaces rows, and its parameters. */

@@ -5,7 +5,7 @@ import type { SqlDatabase } from "../contract/database.ts";
 import { retryOnConflict } from "../state/batches.ts";
 import { type DueDatabase, openDueStore } from "./database.ts";
 import { type DueLayout, type DueRow, DueSql, HEADER_ID } from "./layout.ts";
-import { CLAIM_MS, DueTransaction } from "./transaction.ts";
+import { CLAIM_MS, type DueReader, DueTransaction } from "./transaction.ts";
 
 /** It survives reconnects, so that a route takes back the rows that it had claimed without waiting for their expiry. */
 const OWNER = sessionKey<string>("owner of claims");
@@ -55,7 +55,7 @@ export class DueTable<Row extends DueRow, Header extends object> {
       const sql = new DueSql<Row>(info?.sql ?? dialect.quote(name.table), dialect, layout.columns);
       const table = new DueTable(database, sql, layout, context);
       // IF NOT EXISTS would require the CREATE privilege even for a table that exists.
-      if (!info) await database.execute(sql.create, []);
+      if (!info) await database.execute(sql.create(layout.indexed), []);
       else if (!["header", "claimed_until"].every((column) => info.columns.some(({ name }) => name === column)))
         throw commonErrors.INVALID_CONFIG(
           { target: layout.step, reason: `${table.name} has other columns than a store of this step` },
@@ -79,13 +79,15 @@ export class DueTable<Row extends DueRow, Header extends object> {
    * Runs `work` atomically. It runs again after a lock conflict.
    * @throws A `connection` error, so that the route reconnects and acknowledges nothing, or one of `storeErrors`.
    */
-  async transaction<Result>(work: Work<Row, Header, Result>): Promise<Result> {
-    try {
-      return await this.run(work);
-    } catch (cause) {
-      rethrowFormatError(cause);
-      throw commonErrors.UNAVAILABLE({ target: `the store of ${this.layout.step}` }, { cause });
-    }
+  transaction<Result>(work: Work<Row, Header, Result>): Promise<Result> {
+    return this.orUnavailable(this.run(work));
+  }
+
+  /** Reads without the lock, so other processes may write between the statements. It throws like `transaction`. */
+  read<Result>(work: (reader: DueReader<Row, Header>) => Promise<Result>): Promise<Result> {
+    const execute: SqlDatabase["execute"] = (sql, values) => this.database.execute(sql, values);
+    const attempt = async (): Promise<Result> => work((await this.begin(execute)).transaction);
+    return this.orUnavailable(this.mutex.run(() => retryOnConflict(this.context.clock, attempt)));
   }
 
   /** Gives back the claimed rows if the store is reachable, and disconnects. */
@@ -96,25 +98,40 @@ export class DueTable<Row extends DueRow, Header extends object> {
     await this.database.close();
   }
 
-  private run<Result>(work: Work<Row, Header, Result>): Promise<Result> {
-    const { database, sql, layout, context, owner } = this;
-    const attempt = async (execute: SqlDatabase["execute"]): Promise<Result> => {
-      const stored = await this.readHeader(execute, sql.dialect.lockClause);
-      // The table was emptied, and the next connection starts it again.
-      if (stored === undefined) throw new Error(`${this.name} has no header row`);
+  private async orUnavailable<Result>(result: Promise<Result>): Promise<Result> {
+    try {
+      return await result;
+    } catch (cause) {
+      rethrowFormatError(cause);
+      throw commonErrors.UNAVAILABLE({ target: `the store of ${this.layout.step}` }, { cause });
+    }
+  }
 
-      const header = layout.format.parse<Header>(this.name, stored, Object.keys(layout.header));
-      const result = await work(new DueTransaction(execute, sql, owner, header, context.clock.now()));
-      const changed = layout.format.stringify(header);
+  private run<Result>(work: Work<Row, Header, Result>): Promise<Result> {
+    const { database, sql, layout, context } = this;
+    const attempt = async (execute: SqlDatabase["execute"]): Promise<Result> => {
+      const { transaction, stored } = await this.begin(execute, sql.dialect.lockClause);
+      const result = await work(transaction);
+      const changed = layout.format.stringify(transaction.header);
       if (changed !== stored) await execute(`UPDATE ${sql.table} SET header = ? WHERE id = ?`, [changed, HEADER_ID]);
       return result;
     };
     return this.mutex.run(() => retryOnConflict(context.clock, () => database.transaction(attempt)));
   }
 
-  private async readHeader(execute: SqlDatabase["execute"], lockClause = ""): Promise<string | undefined> {
-    const [row] = await execute(`SELECT header FROM ${this.sql.table} WHERE id = ? ${lockClause}`, [HEADER_ID]);
-    return row && String(row[0]);
+  /** Reads the header, and also returns its text. */
+  private async begin(
+    execute: SqlDatabase["execute"],
+    lockClause = "",
+  ): Promise<{ transaction: DueTransaction<Row, Header>; stored: string }> {
+    const { sql, layout, context, owner } = this;
+    const [row] = await execute(`SELECT header FROM ${sql.table} WHERE id = ? ${lockClause}`, [HEADER_ID]);
+    // The table was emptied, and the next connection starts it again.
+    if (!row) throw new Error(`${this.name} has no header row`);
+
+    const stored = String(row[0]);
+    const header = layout.format.parse<Header>(this.name, stored, Object.keys(layout.header));
+    return { transaction: new DueTransaction(execute, sql, owner, header, context.clock.now()), stored };
   }
 
   /** Inserts the header into an empty table. Rows without one cannot be read, because their options are unknown. */

@@ -5,6 +5,9 @@ import { type DueRow, type DueSql, HEADER_ID } from "./layout.ts";
 /** A process that dies delays its claimed rows by this long. */
 export const CLAIM_MS = 30_000;
 
+/** The operations that need no lock. */
+export type DueReader<Row extends DueRow, Header> = Pick<DueTransaction<Row, Readonly<Header>>, "header" | "existing">;
+
 /** The operations on a `DueTable` while its header row is locked. */
 export class DueTransaction<Row extends DueRow, Header> {
   /** Changes to it are stored with the transaction. */
@@ -33,6 +36,30 @@ export class DueTransaction<Row extends DueRow, Header> {
       }
     }
     return rows;
+  }
+
+  /** Returns those of the ids that have a row. */
+  async existing(ids: readonly string[]): Promise<Set<string>> {
+    const found = new Set<string>();
+    for (const chunk of chunks(ids)) {
+      const select = `SELECT id FROM ${this.sql.table} WHERE id IN (${placeholders(chunk)})`;
+      for (const [id] of await this.execute(select, chunk)) found.add(String(id));
+    }
+    return found;
+  }
+
+  /** Returns the first rows whose id is between the two, exclusively. */
+  async between(after: string, before: string, limit: number): Promise<Row[]> {
+    const found = await this.execute(`${this.sql.select} id > ? AND id < ? ORDER BY id LIMIT ${limit}`, [
+      after,
+      before,
+    ]);
+    return found.map((values) => this.sql.decode(values));
+  }
+
+  /** Runs a query that `build` writes for the table's quoted name. */
+  query(build: (table: string) => string): ReturnType<SqlDatabase["execute"]> {
+    return this.execute(build(this.sql.table), []);
   }
 
   /**

@@ -2,6 +2,7 @@ import { readDuration } from "@mqb/sdk/tables";
 import { configuredKey, MAX_MEMORY_DELAY_MS, type RetryPlan, type RetryPlanner } from "@mqb/sdk/unstable";
 import { readRetry } from "./config.ts";
 import { checkCombinations } from "./refusals.ts";
+import { withStore } from "./stored.ts";
 
 /** Validates the `retry` of a route, which core carries out. */
 export const retryPlanner: RetryPlanner = {
@@ -21,7 +22,7 @@ export const retryPlanner: RetryPlanner = {
 
     const needsStore = config.store != null || retry.delaysMs.some((ms) => ms > MAX_MEMORY_DELAY_MS);
     if (!needsStore || config.store === "none") return { retry, input: route.input };
-    return problems.error("MQB_CONFIG_VALUE", "a delay above 10s needs a store", "set store: none to wait in memory");
+    return withStore(route, retry, config.store ?? undefined, problems);
   },
   check: checkCombinations,
 };

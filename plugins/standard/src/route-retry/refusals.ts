@@ -4,7 +4,7 @@ type Refusal = readonly [message: string, hint: string];
 
 /** Reports the first thing in a route that its `retry` cannot be combined with. */
 export function checkCombinations(plan: RoutePlan, retry: RetryPlan, problems: Problems): void {
-  const refusal = ofDelays(plan) ?? ofKey(plan, retry);
+  const refusal = ofDelays(plan) ?? ofKey(plan, retry) ?? ofStore(plan, retry);
   if (refusal) problems.error("MQB_CONFIG_VALUE", ...refusal);
 }
 
@@ -39,4 +39,26 @@ function ofKey({ input, handler }: RoutePlan, { key }: RetryPlan): Refusal | und
       "remove the key of the handler, which then uses retry.key",
     ];
   return undefined;
+}
+
+function ofStore({ output, order }: RoutePlan, { store, key }: RetryPlan): Refusal | undefined {
+  if (store === undefined) return undefined;
+
+  if (needsPositions(output))
+    return [
+      "the target writes each message exactly once by its position in the source, which a stored message no longer has",
+      "set store: none, so that messages wait in memory",
+    ];
+  if (key === undefined && order.scope === "all")
+    return [
+      `${order.reason}, so a waiting message must not be overtaken by a newer version of itself`,
+      "set retry.key to the field that identifies a record, such as key: id",
+    ];
+  return undefined;
+}
+
+function needsPositions({ output, children }: RoutePlan["output"]["children"][number]): boolean {
+  const isKeyedByPosition = output?.idempotent && output.idempotent.key.includes("position");
+  const isRequired = output?.requiresPositions !== undefined || output?.storesPositions?.requiredBy !== undefined;
+  return isRequired || (isKeyedByPosition && !output.storesPositions) || children.some(needsPositions);
 }

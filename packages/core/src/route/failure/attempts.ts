@@ -5,6 +5,7 @@ import type { Logger } from "../../contract/log.ts";
 import type { Waiting } from "../../contract/retry.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { codeOf, describeError, findMqbError, outageOf, rootCause } from "../../errors/mqb-error.ts";
+import type { Ticket } from "../../message/ticket.ts";
 import type { Advice } from "./advice.ts";
 import {
   BROKEN_TARGET,
@@ -15,6 +16,7 @@ import {
   type History,
   MAX_REQUESTED_DELAY_MS,
   mayRetry,
+  POSTPONE,
 } from "./decide.ts";
 
 const UNHEALTHY_FAILURES = 3;
@@ -35,6 +37,7 @@ interface Tracked extends RetriedMessage {
   suspectsMessage: boolean;
   readonly step: RouteStep;
   readonly record: string;
+  readonly ticket: Ticket | undefined;
   /** The step's count of successes at the first failure. */
   readonly successesBefore: number;
   /** That count at the latest failure. */
@@ -118,10 +121,10 @@ export class Attempts implements Retries {
     return this.brokenStep(BROKEN_TARGET.suspect);
   }
 
-  /** The messages that wait in memory for another attempt. */
+  /** The messages that wait in memory for another attempt. One that has come from the store is still counted there. */
   get waiting(): Waiting {
-    const [oldest] = this.held;
-    return { messages: this.held.size, since: oldest?.since };
+    const held = [...this.held].filter(({ ticket }) => !ticket?.attempts);
+    return { messages: held.length, since: held[0]?.since };
   }
 
   /** Describes a step that has let at least this many messages go since its last success. */
@@ -132,15 +135,16 @@ export class Attempts implements Retries {
     return { step: message.step, error: coreErrors.TARGET_BROKEN({ count }, { cause: message.error }) };
   }
 
-  track(step: RouteStep, record: string): RetriedMessage {
+  track(step: RouteStep, record: string, ticket?: Ticket): RetriedMessage {
     const message: Tracked = {
       step,
       record,
+      ticket,
       successesBefore: this.successes[step],
       successesAtFailure: Number.POSITIVE_INFINITY,
       since: this.settings.clock.now(),
       failures: 0,
-      attempts: 0,
+      attempts: ticket?.attempts ?? 0,
       error: undefined,
       isOutage: false,
       suspectsMessage: false,
@@ -165,6 +169,9 @@ export class Attempts implements Retries {
   }
 
   private failed(message: Tracked, error: unknown, circumstances: FailureCircumstances = {}): Verdict {
+    const { ticket } = message;
+    if (ticket?.isBehind) return POSTPONE;
+
     const policy = this.settings.policy();
     const successes = this.successes[message.step];
     const reported = failureOf(error, message.step, circumstances);
@@ -180,8 +187,13 @@ export class Attempts implements Retries {
     const now = this.settings.clock.monotonic();
     this.hold(message, error);
     const history = this.count(message, failure, now);
-    const verdict = decide(policy, failure, history);
+    const verdict = decide(policy, ticket ? { ...failure, hasTicket: true } : failure, history);
 
+    if (verdict.message === "postpone") {
+      ticket!.postpone(verdict.delayMs!, error, history.attempts);
+      this.retries += 1;
+      return POSTPONE;
+    }
     if (verdict.message === "retry") {
       const pauseMs = failure.class === "outage" ? Math.min(failure.retryAfterMs ?? 0, MAX_REQUESTED_DELAY_MS) : 0;
       this.pausedUntil = Math.max(this.pausedUntil, now + pauseMs);

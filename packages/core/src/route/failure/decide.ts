@@ -10,10 +10,12 @@
 // 3. After 100 dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
 // 4. Without dead_letter, a message that its verdict would lose is first saved in the route's letter file.
 // 5. If a server is overloaded for one message while it accepts others, that is no outage, but a transient failure.
+// 6. A message with a `Ticket` is postponed for a long delay of `retry`. Without dead_letter, the store keeps it for good.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
 import type { FailureCircumstances, FailurePolicy, RouteStep, Verdict } from "../../contract/failures.ts";
+import { MAX_MEMORY_DELAY_MS } from "../../contract/retry.ts";
 import { classify, type FailureClass } from "../../errors/classify.ts";
 import { codeOf, findMqbError, isExhausted, kindOf, outageOf, requestedDelay } from "../../errors/mqb-error.ts";
 
@@ -39,6 +41,7 @@ export const BROKEN_TARGET = { suspect: 3, inARow: 100, intervalMs: 60_000 };
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
 const UNAPPLIED_CHANGE_CODES: readonly unknown[] = ["MQB_CHANGE_NOT_ENABLED", "MQB_CHANGE_NOT_APPENDED"];
 
+export const POSTPONE: Verdict = { message: "postpone", route: "continue" };
 const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
 
 /** One failure of one message. */
@@ -57,6 +60,7 @@ export interface Failure extends FailureCircumstances {
   readonly isStop?: boolean;
   /** The message is an invalid change event, which only an explicit `on_error: drop` may discard. */
   readonly isUnexpectedChange?: boolean;
+  readonly hasTicket?: boolean;
 }
 
 /** The failures of a message since it was received, including the current one. */
@@ -141,13 +145,16 @@ function afterTransient(policy: FailurePolicy, failure: Failure, history: Histor
   if (!mayRetry(policy, failure)) return giveBack(policy, "continue");
 
   if (failure.isShared) return retry(failure, Math.min(history.failures, MAX_SHARED_BACKOFF)); // Rule 2.
-  if (history.attempts < policy.maxAttempts && !failure.isExhausted) return nextAttempt(policy, failure, history);
+
+  const next = nextAttempt(policy, failure, history);
+  if (history.attempts < policy.maxAttempts && !failure.isExhausted) return next;
+  if (next.message === "postpone" && !hasDeadLetter) return next; // Rule 6.
 
   // Rule 3: limit what a broken target sends to the dead letters or back to the source.
   if (history.letGoInARow >= BROKEN_TARGET.inARow) {
     if (isDrain) return giveBack(policy, "fail");
     const isTooSoon = history.msSinceLetGo < BROKEN_TARGET.intervalMs;
-    if (isTooSoon && policy.afterNack !== "lost") return nextAttempt(policy, failure, history);
+    if (isTooSoon && policy.afterNack !== "lost") return next;
   }
 
   if (hasDeadLetter) return DEAD_LETTER;
@@ -155,7 +162,7 @@ function afterTransient(policy: FailurePolicy, failure: Failure, history: Histor
   // Rule 1. A drain stops only at a message that the source keeps.
   if (afterLastAttempt === "drop") return giveBack(policy, "continue");
   if (isDrain) return giveBack(policy, "fail");
-  if (afterLastAttempt === "retry") return nextAttempt(policy, failure, history);
+  if (afterLastAttempt === "retry") return next;
   return { message: "nack", route: "continue", delayMs: failure.isExhausted ? backoffMs(failure, Infinity) : 0 };
 }
 
@@ -182,7 +189,8 @@ function nextAttempt({ retryDelaysMs: delays }: FailurePolicy, failure: Failure,
   if (!delays) return retry(failure, attempts);
 
   const delayMs = Math.max(requestedMs(failure), delays[Math.min(attempts, delays.length) - 1]!);
-  return { message: "retry", route: "continue", delayMs };
+  const isStored = failure.hasTicket && delayMs > MAX_MEMORY_DELAY_MS;
+  return { message: isStored ? "postpone" : "retry", route: "continue", delayMs };
 }
 
 /** Nacks a message. If its source cannot redeliver it, it goes to `dead_letter`, or else rule 4 applies. */

@@ -111,6 +111,12 @@ export function toEnvelope({ id, metadata, payload }: Message): string {
   return JSON.stringify({ message_id: id, metadata: Object.fromEntries(metadata), ...body });
 }
 
+/** The inverse of {@link toEnvelope}, after `JSON.parse`. Throws for any other value. */
+export function fromEnvelope({ message_id, metadata, payload, payload_base64 }: ReturnType<JSON["parse"]>): Message {
+  const entries = Object.entries(metadata).map(([key, value]) => [key, String(value)] as const);
+  return new Message(payload ?? Buffer.from(payload_base64, "base64"), new Map(entries), idFromText(message_id));
+}
+
 /**
  * Returns a dead letter as a JSON object of strings, which a table can store. The field `letter` has the whole message, and
  * the others repeat its failure for queries. The result has a new id, because a message can fail more than once.
@@ -133,9 +139,7 @@ export function fromLetterRecord(record: Message): Message | undefined {
   try {
     const { letter } = JSON.parse(record.text());
     // A JSON column is read as an object.
-    const { message_id, metadata, payload, payload_base64 } = typeof letter === "string" ? JSON.parse(letter) : letter;
-    const entries = Object.entries(metadata).map(([key, value]) => [key, String(value)] as const);
-    return new Message(payload ?? Buffer.from(payload_base64, "base64"), new Map(entries), idFromText(message_id));
+    return fromEnvelope(typeof letter === "string" ? JSON.parse(letter) : letter);
   } catch {
     return undefined;
   }

@@ -231,7 +231,8 @@ export class BatchRun {
 
   /** Whether a message may start its next step, apart from the order of messages. */
   private isDue(task: Task, now: number): boolean {
-    return task.index < this.tasks.haltAt && task.dueAt <= now && (!task.failure || this.mayRetry);
+    const isDue = task.index < this.tasks.haltAt && task.dueAt <= now && (!task.failure || this.mayRetry);
+    return isDue && !this.tasks.ticketAt(task.index)?.isBehind;
   }
 
   private mayCall(task: Task, now: number): boolean {
@@ -291,7 +292,7 @@ export class BatchRun {
       signal: this.assignment.aborted.signal,
       wrappers: handlerWrappers,
       messageAt: (index) => batch.at(index),
-      attemptOf: (index) => (tasks.at(index).failure?.failures ?? 0) + 1,
+      attemptOf: (index) => (tasks.ticketAt(index)?.attempts ?? 0) + (tasks.at(index).failure?.failures ?? 0) + 1,
       start: (index) => {
         if (generation !== tasks.generation || !this.mayCall(tasks.at(index), selectedAt)) return false;
         this.assignment.started(this.firstSequence + index);

@@ -48,7 +48,8 @@ export function settleOutcomes(
   function settleFailure(index: number, { error, verdict }: FinalFailure): Disposition {
     const { message, route, sendsErrorReply, isTolerated = false } = verdict;
     if (sendsErrorReply) return accounting.failRequest(1, batch.id(index), error, verdict);
-    if (message === "return") return accounting.reject(1, batch.id(index), error, { verdict });
+    if (message === "return" || message === "postpone")
+      return accounting.reject(1, batch.id(index), error, { verdict });
 
     if (verdict.isSaved) counts.deadLettered += 1;
     else if (message === "nack") {

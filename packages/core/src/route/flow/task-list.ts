@@ -3,8 +3,10 @@ import type { Verdict } from "../../contract/failures.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
+import type { Ticket } from "../../message/ticket.ts";
 import type { Wakeup } from "../../util/async.ts";
 import type { RetriedMessage } from "../failure/attempts.ts";
+import { POSTPONE } from "../failure/decide.ts";
 import {
   endingError,
   type SendFailure,
@@ -74,7 +76,10 @@ export class TaskList {
   /** Whether the order of keys allows one send of the whole batch. Ask in its turn, on a route without a handler. */
   get maySendWhole(): boolean {
     const { pacer, plan } = this.context;
-    return !plan.retry?.keyOf || (this.assignment.keys.isEmpty && !pacer.writesEachMessage);
+    if (!plan.retry?.keyOf) return true;
+
+    for (let index = 0; index < this.batch.length; index++) if (this.ticketAt(index)?.isBehind) return false;
+    return this.assignment.keys.isEmpty && !pacer.writesEachMessage;
   }
 
   /** Creates one task per message. Those with work from an earlier delivery skip the steps that they have passed. */
@@ -99,7 +104,11 @@ export class TaskList {
     return this.all[index]!;
   }
 
-  /** Finishes the tasks whose wait is over, and removes all finished ones from `unfinished`. */
+  ticketAt(index: number): Ticket | undefined {
+    return this.context.plan.retry?.store ? this.batch.positions?.(index)?.ticket : undefined;
+  }
+
+  /** Finishes the tasks whose wait is over or that follow a postponed one, and removes all finished ones from `unfinished`. */
   removeFinished(now: number): void {
     if (this.hasSplit) this.unfinished = this.unfinished.flatMap((task) => task.parts ?? task);
     this.hasSplit = false;
@@ -109,8 +118,10 @@ export class TaskList {
       const group = this.orderGroupOf(task);
       const isReleased = task.state === "written" && task.index < this.haltAt && !blockedGroups.has(group);
       const isNackDue = task.state === "nack" && task.dueAt <= now;
+      const isWaiting = task.state === "new" || task.state === "ready";
 
       if (isReleased || isNackDue) this.finish(task, task.outcome!);
+      else if (isWaiting && this.ticketAt(task.index)?.isBehind) this.carryOut(task, undefined, POSTPONE);
       else if (task.state !== "finished") blockedGroups.add(group);
     }
     this.unfinished = this.unfinished.filter(({ state }) => state !== "finished");
@@ -261,7 +272,7 @@ export class TaskList {
 
   private joinKeyQueues(): void {
     const { assignment, batch, context, wakeup } = this;
-    this.keys = keysOf(batch, context.plan);
+    this.keys = keysOf(batch, context.plan, (index) => this.ticketAt(index));
     this.claims = this.keys?.map((key) => (key === undefined ? undefined : assignment.keys.add(key, wakeup))) ?? [];
   }
 
@@ -352,7 +363,11 @@ export class TaskList {
   }
 
   private track(task: Task): RetriedMessage {
-    task.failure ??= this.context.attempts.track(this.stepOf(task), recordOf(this.batch, task.index));
+    task.failure ??= this.context.attempts.track(
+      this.stepOf(task),
+      recordOf(this.batch, task.index),
+      this.ticketAt(task.index),
+    );
     return task.failure;
   }
 

@@ -87,6 +87,7 @@ const PRECEDENCE = [
   "reject",
   "return",
   "drop",
+  "postpone",
   "skipped",
   "nack",
 ];

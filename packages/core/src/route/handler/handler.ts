@@ -7,6 +7,7 @@ import { isMessage, toMessage } from "../../message/body.ts";
 import { Message } from "../../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../../message/origin.ts";
 import { PartIdentity } from "../../message/parts.ts";
+import type { Ticket } from "../../message/ticket.ts";
 
 /** What the results of a handler must fit. */
 export interface ResultOptions {
@@ -81,8 +82,8 @@ export function keyReaderOf({ handler, retry }: RoutePlan): KeyReader | undefine
   return retry?.keyOf ?? handler?.keyOf;
 }
 
-/** Returns the key of each message, or `undefined` if the route has no key. */
-export function keysOf(batch: MessageBatch, plan: RoutePlan): (string | undefined)[] | undefined {
+/** Returns the key of each message, or `undefined` if the route has no key. A ticket has the key from before the later steps. */
+export function keysOf(batch: MessageBatch, plan: RoutePlan, ticketAt?: (index: number) => Ticket | undefined) {
   const keyOf = keyReaderOf(plan);
-  return keyOf && Array.from({ length: batch.length }, (_, index) => keyOf(batch, index));
+  return keyOf && Array.from({ length: batch.length }, (_, index) => ticketAt?.(index)?.key ?? keyOf(batch, index));
 }

@@ -12,7 +12,7 @@ export type Injection = Disposition & {
   readonly settlement?: Settlement | undefined;
 };
 
-const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENT_OF), "rejected", "dropped"];
+const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENT_OF), "rejected", "dropped", "postponed"];
 
 interface Injected {
   readonly message: Message;
@@ -120,7 +120,7 @@ export class Injector {
 
   /** The counter that has increased since the message entered, if there is exactly one. */
   private onlyIncrease({ before }: Injected): Settlement | undefined {
-    const increased = ACKED.filter((name) => before && this.accounting.get(name) > before[name]);
+    const increased = ACKED.filter((name) => before && this.accounting.get(name) > (before[name] ?? 0));
     return increased.length === 1 ? increased[0] : undefined;
   }
 

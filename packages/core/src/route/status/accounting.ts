@@ -1,4 +1,4 @@
-import { type Disposition, nack, type OnError, reject } from "../../contract/disposition.ts";
+import { ACK, type Disposition, nack, type OnError, reject } from "../../contract/disposition.ts";
 import type { FailurePolicy, Requests, Verdict } from "../../contract/failures.ts";
 import type { Logger } from "../../contract/log.ts";
 import { classify } from "../../errors/classify.ts";
@@ -17,11 +17,12 @@ const SETTLEMENTS = [
   "rejected",
   "dropped",
   "nacked",
+  "postponed",
 ] as const;
 
 const MESSAGE_OVERHEAD_BYTES = 256;
 
-/** The final state of a received message. */
+/** The final state of a received message. A `postponed` one is in the store of `retry`, and is received again from there. */
 export type Settlement = (typeof SETTLEMENTS)[number];
 
 /** The counter for each successful outcome. */
@@ -35,7 +36,8 @@ export const SETTLEMENT_OF = {
 
 type Counts = Record<Settlement | "received" | "inFlight", number>;
 
-export type AccountingSnapshot = Readonly<Counts>;
+/** `postponed` is absent while it is 0. */
+export type AccountingSnapshot = Readonly<Omit<Counts, "postponed"> & { postponed?: number }>;
 
 /** Batch counters taken at the transport, below the input middlewares. Written by the runtime. */
 export interface SourceActivity {
@@ -184,6 +186,10 @@ export class Accounting {
   reject(count: number, id: string, error: unknown, options: RejectOptions = {}): Disposition {
     const { onError, verdict = this.decide(id, error, onError), ...dropOptions } = options;
     if (verdict.sendsErrorReply) return this.failRequest(count, id, error, verdict);
+    if (verdict.message === "postpone") {
+      this.settle("postponed", count);
+      return ACK;
+    }
 
     const failure = { class: options.verdict ? classify(error) : "invalid", step: "input", onError } as const;
     const record = options.location ?? `message ${id}`;
@@ -262,7 +268,8 @@ export class Accounting {
   }
 
   snapshot(): AccountingSnapshot {
-    return { ...this.counts };
+    const { postponed, ...others } = this.counts;
+    return postponed > 0 ? { ...others, postponed } : others;
   }
 
   /** 0 when every received message is accounted for. */
