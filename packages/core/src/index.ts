@@ -2,7 +2,6 @@
 
 export { type Bridge, type BridgeOptions, createBridge, type StartResult } from "./bridge/bridge.ts";
 export type { HandlerPlan } from "./config/check-handler.ts";
-export type { RetryPlan } from "./config/check-retry.ts";
 export { type CheckedRoute, checkRoute, type RoutePlan } from "./config/check-route.ts";
 export { defineConfig } from "./config/define-config.ts";
 export { nearest, suggest } from "./config/nearest.ts";

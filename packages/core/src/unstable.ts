@@ -25,18 +25,16 @@ export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
-export { configuredKey, type KeyReader, sourceKey } from "./config/check-handler.ts";
-export type { RetryPlan, RetryPlanner, RetryRoute } from "./config/check-retry.ts";
+export { configuredKey, sourceKey } from "./config/check-handler.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
-export type { RoutePlan } from "./config/check-route.ts";
+export type { RetryPlanner, RetryRoute, RoutePlan } from "./config/check-route.ts";
 export { Problems } from "./config/problems.ts";
-export { expressionsOf, type ResolvedInput, type ResolvedMiddleware, resolveEndpoint } from "./config/resolve.ts";
+export { expressionsOf, type ResolvedMiddleware, resolveEndpoint } from "./config/resolve.ts";
 export {
   letterFilePath,
   ROUTE_PREFIX,
   routeFolder,
   routePositionName,
-  waitingFilePath,
 } from "./config/route-folder.ts";
 export { validate } from "./config/validate.ts";
 export { isShortRoute } from "./config/short-form.ts";
@@ -52,12 +50,11 @@ export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
 export {
   LETTER_VERSION,
-  fromEnvelope,
   progressOf,
   sourceMetadataOf,
   redeliveryKey,
-  toEnvelope,
 } from "./route/failure/letter-format.ts";
+export { fromEnvelope, toEnvelope } from "./route/failure/letter-format.ts";
 export { HANDLER, optionsDigest, type PlannedStep, stepId, stepsBefore } from "./route/failure/passed-steps.ts";
 export { describeGuarantee } from "./config/guarantee.ts";
 export { callWrapped } from "./route/handler/caller.ts";

@@ -1,5 +1,4 @@
-import type { FindService, MiddlewareDefinition } from "@mqb/core/plugin";
-import type { KeyReader } from "@mqb/core/unstable";
+import type { FindService, KeyReader, MiddlewareDefinition } from "@mqb/core/plugin";
 
 declare module "@mqb/core/plugin" {
   interface PluginServices {

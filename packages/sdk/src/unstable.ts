@@ -165,21 +165,26 @@ export { backoffDelay, type OnError, requestedDelay } from "@mqb/core/plugin";
 export { createBackoff, DeadLetterWriter, redeliveryKey, type Retries } from "@mqb/core/unstable";
 
 // The `retry` of a route.
-export { MAX_MEMORY_DELAY_MS, type RetryConfig, type Ticket, type Waiting } from "@mqb/core/plugin";
+export {
+  type KeyReader,
+  MAX_MEMORY_DELAY_MS,
+  type RetryConfig,
+  type RetryPlan,
+  type Ticket,
+  WAITING_FILE,
+  type Waiting,
+} from "@mqb/core/plugin";
 export {
   configuredKey,
   fromEnvelope,
-  type KeyReader,
   type Problems,
   type ResolvedMiddleware,
-  type RetryPlan,
   type RetryPlanner,
   type RetryRoute,
   type RoutePlan,
   sourceKey,
   toEnvelope,
   validate,
-  waitingFilePath,
 } from "@mqb/core/unstable";
 export type { RetryStore, RetryStoreSettings } from "./retry-store.ts";
 

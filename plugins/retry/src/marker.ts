@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type OpenContext, StoredFormat } from "@mqb/sdk";
-import { waitingFilePath } from "@mqb/sdk/unstable";
+import { routeFolder, WAITING_FILE } from "@mqb/sdk/unstable";
 import { errors } from "./errors.ts";
 
 const FORMAT = new StoredFormat(1);
@@ -30,7 +30,7 @@ export class Marker {
 
   /** @throws `STORE_CHANGED` if the file names another table. */
   static async open(own: MarkedTable, { baseDir, route }: OpenContext): Promise<Marker> {
-    const file = waitingFilePath(route);
+    const file = `${routeFolder(route)}/${WAITING_FILE}`;
     const path = resolve(baseDir, file);
     const text = await readFile(path, "utf8").catch(() => "");
 

@@ -1,14 +1,10 @@
-import type { BatchHandler, Handler, HandlerModule, HandlerOptions } from "../contract/handler.ts";
+import type { BatchHandler, Handler, HandlerModule, HandlerOptions, KeyReader } from "../contract/handler.ts";
 import { describeError } from "../errors/mqb-error.ts";
-import type { MessageBatch } from "../message/batch.ts";
 import type { Registry } from "../plugin/registry.ts";
 import { suggest } from "./nearest.ts";
 import type { Problems } from "./problems.ts";
 import { MAX_TIMER } from "./route-options.ts";
 import { isMap, typeName } from "../util/value-type.ts";
-
-/** Returns the key of a message, or `undefined` if it is independent of all others. */
-export type KeyReader = (batch: MessageBatch, index: number) => string | undefined;
 
 /** The validated `handler` of a route. Exactly one of `run` and `module` is set. */
 export interface HandlerPlan {
@@ -40,6 +36,8 @@ const MISSING_KEY = "";
 
 /** The fields of a handler after validation. `null` selects the default. */
 type Fields = HandlerOptions & Partial<HandlerModule> & { readonly run?: Handler | BatchHandler };
+
+type Key = NonNullable<HandlerOptions["key"]>;
 
 /** Validates the `handler` field of a route. It imports nothing. Returns `undefined` if there is none, or it is invalid. */
 export function checkHandler(raw: unknown, registry: Registry, problems: Problems): HandlerPlan | undefined {
@@ -99,11 +97,7 @@ function readFields(raw: unknown, problems: Problems): Fields | undefined {
 }
 
 /** Compiles a `key`. The messages for which it has no value share one key. */
-export function configuredKey(
-  key: NonNullable<Fields["key"]>,
-  registry: Registry,
-  problems: Problems,
-): KeyReader | undefined {
+export function configuredKey(key: Key, registry: Registry, problems: Problems): KeyReader | undefined {
   const read: KeyReader | undefined =
     typeof key === "string" ? compileKey(key, registry, problems) : (batch, index) => key(batch.at(index))?.toString();
   if (!read) return undefined;

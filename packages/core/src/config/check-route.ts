@@ -3,6 +3,7 @@ import type { References } from "../contract/definition.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import { handlerEffects } from "../contract/effects.ts";
+import type { RetryPlan } from "../contract/retry.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { SOURCE_PREFIX } from "../message/origin.ts";
 import type { Registry } from "../plugin/registry.ts";
@@ -10,7 +11,6 @@ import { checkChanges } from "./check-changes.ts";
 import { checkDeadLetter } from "./check-dead-letter.ts";
 import { checkHandler, type HandlerPlan, withDefaultKey } from "./check-handler.ts";
 import { checkLoad } from "./check-load.ts";
-import { planRetry, type RetryPlan, retryPlanner } from "./check-retry.ts";
 import { checkSchedule, checkScheduledInput, type SchedulePlan } from "./check-schedule.ts";
 import { deliveryPolicy } from "./delivery-policy.ts";
 import { leavesGaps } from "./gaps.ts";
@@ -65,6 +65,20 @@ export interface CheckedRoute {
   readonly problems: readonly Problem[];
 }
 
+/** A route whose output is not resolved yet. */
+export interface RetryRoute extends Pick<RoutePlan, "name" | "input" | "handler"> {
+  readonly raw: Readonly<Record<string, unknown>>;
+  readonly registry: Registry;
+}
+
+/** Validates the `retry` of a route. Both methods report to the `Problems` of that field. */
+export interface RetryPlanner {
+  /** @returns The input too, because a store adds a middleware to it. `undefined` after an error. */
+  plan(route: RetryRoute, problems: Problems): { readonly retry: RetryPlan; readonly input: ResolvedInput } | undefined;
+  /** Reports what `retry` cannot be combined with. */
+  check(plan: RoutePlan, retry: RetryPlan, problems: Problems): void;
+}
+
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 
 /** Validates a raw route configuration without opening any endpoint. */
@@ -93,9 +107,9 @@ function planOf(
   const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
   const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
   const source = resolveInput(raw["input"], scope, problems.at("input"));
-  const { input, retry } = source
-    ? planRetry({ name, raw, input: source, handler: written, registry: known.registry }, problems.at("retry"))
-    : {};
+  const planner = raw["retry"] == null ? undefined : retryPlanner(known.registry, problems.at("retry"));
+  const unplanned = source && { name, raw, input: source, handler: written, registry: known.registry };
+  const { input = source, retry } = (unplanned && planner?.plan(unplanned, problems.at("retry"))) ?? {};
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input, middlewares, concurrency: options.concurrency },
@@ -154,7 +168,7 @@ function planOf(
     output,
     deadLetter,
     guarantee,
-    order: inferOrder({ input, output, handler, retry }),
+    order: inferOrder(input, output, handler?.keyOf !== undefined, retry),
     responds,
     positions,
     storedPositions,
@@ -164,8 +178,13 @@ function planOf(
     retry,
   };
   const plan = { ...route, delivery: deliveryPolicy(route) };
-  if (retry) retryPlanner(known.registry)!.check(plan, retry, problems.at("retry"));
+  if (retry) planner!.check(plan, retry, problems.at("retry"));
   return plan;
+}
+
+function retryPlanner(registry: Registry, problems: Problems): RetryPlanner | undefined {
+  const planner = registry.service("retry") as RetryPlanner | undefined;
+  return planner ?? problems.error("MQB_CONFIG_VALUE", '"retry" needs the plugin @mqb/standard');
 }
 
 function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedInput | undefined {

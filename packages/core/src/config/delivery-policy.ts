@@ -1,9 +1,9 @@
 import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
+import type { RetryPlan } from "../contract/retry.ts";
 import { SOURCE_PART } from "../message/origin.ts";
 import type { HandlerPlan } from "./check-handler.ts";
-import type { RetryPlan } from "./check-retry.ts";
 import type { RouteOrder } from "./order.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedMiddleware, ResolvedOutput } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";

@@ -1,6 +1,5 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
-import type { HandlerPlan } from "./check-handler.ts";
-import type { RetryPlan } from "./check-retry.ts";
+import type { RetryPlan } from "../contract/retry.ts";
 import { mention } from "./label.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
@@ -16,13 +15,6 @@ export interface RouteOrder {
   readonly reason: string;
   /** What the order depends on outside the route, as a clause. */
   readonly condition?: string | undefined;
-}
-
-interface OrderedRoute {
-  readonly input: ResolvedInput;
-  readonly output: ResolvedOutput;
-  readonly handler: HandlerPlan | undefined;
-  readonly retry: RetryPlan | undefined;
 }
 
 /** Whether writing an old message after a newer one leaves the sink with the old value. */
@@ -44,7 +36,12 @@ export function readerCondition(source: ResolvedEndpoint): string | undefined {
   return sourceOrder(source.input!) === "single-reader" ? `${mention(source)} has no other reader` : undefined;
 }
 
-export function inferOrder({ input, output, handler, retry }: OrderedRoute): RouteOrder {
+export function inferOrder(
+  input: ResolvedInput,
+  output: ResolvedOutput,
+  hasKey: boolean,
+  retry?: RetryPlan,
+): RouteOrder {
   const order = sourceOrder(input.input);
   const condition = readerCondition(input);
   const { keepsOrder } = input.input;
@@ -57,7 +54,7 @@ export function inferOrder({ input, output, handler, retry }: OrderedRoute): Rou
   // The user has named the messages that depend on each other, so the others need not wait for a long retry.
   if (retry?.key !== undefined) return { scope: "key", reason: "retry has a key", condition };
   if (requirement && !obstacle) return { scope: "all", reason: requirement, condition };
-  if (handler?.keyOf) return { scope: "key", reason: "the handler has a key", condition };
+  if (hasKey) return { scope: "key", reason: "the handler has a key", condition };
   // Whoever reads the output applies the changes. Concurrent requests have no order that could be kept.
   if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };

@@ -17,11 +17,6 @@ export function routeFolder(route: string): string {
   return `.mqb/${routePositionName(route)}`;
 }
 
-/** The file that exists while the store of a route's `retry` has messages, and names that store. */
-export function waitingFilePath(route: string): string {
-  return `${routeFolder(route)}/waiting.json`;
-}
-
 /** The file in which a route without `dead_letter` saves the messages that would otherwise be lost. */
 export function letterFilePath(route: string): string {
   return `${routeFolder(route)}/dead-letters.jsonl`;

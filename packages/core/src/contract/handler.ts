@@ -1,3 +1,4 @@
+import type { MessageBatch } from "../message/batch.ts";
 import type { Body } from "../message/body.ts";
 import type { Message } from "../message/message.ts";
 import type { Logger } from "./log.ts";
@@ -111,3 +112,6 @@ export type HandlerWrapper = <Result>(
   messages: readonly Message[],
   context: HandlerContext,
 ) => Promise<Result>;
+
+/** Returns the key of a message, or `undefined` if it is independent of all others. */
+export type KeyReader = (batch: MessageBatch, index: number) => string | undefined;

@@ -5,10 +5,11 @@ import { disposeSessions } from "./open/close.ts";
 import type { Reentry } from "./open/reentry.ts";
 import type { BridgeScope } from "./open/scope.ts";
 import type { RoutePlan } from "../config/check-route.ts";
-import { waitingFilePath } from "../config/route-folder.ts";
+import { routeFolder } from "../config/route-folder.ts";
 import { orAborted, sleep } from "../contract/abort.ts";
 import type { Backoff } from "../contract/backoff.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
+import { WAITING_FILE } from "../contract/retry.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { maskSecrets } from "../errors/mask-secrets.ts";
@@ -372,7 +373,7 @@ export class RouteRun {
     this.bridge.log.info(`${input.label} → ${output.label}, ${level} (${summary})`);
 
     // The waiting messages are acknowledged, so they would be lost unnoticed. A store checks the file itself.
-    const file = waitingFilePath(this.name);
+    const file = `${routeFolder(this.name)}/${WAITING_FILE}`;
     const mustNotWait = !this.plan.retry?.store && !this.bridge.readOnly && this.hasFolder;
     if (mustNotWait && existsSync(resolve(this.bridge.baseDir, file))) throw coreErrors.RETRY_REMOVED({ file });
     if (handler) await this.loadHandler();

@@ -121,10 +121,11 @@ export class Attempts implements Retries {
     return this.brokenStep(BROKEN_TARGET.suspect);
   }
 
-  /** The messages that wait in memory for another attempt. One that has come from the store is still counted there. */
-  get waiting(): Waiting {
+  /** Adds the messages that wait in memory to the stored ones. One that has come from the store is still counted there. */
+  waiting(stored: Waiting = { messages: 0 }): Waiting {
     const held = [...this.held].filter(({ ticket }) => !ticket?.attempts);
-    return { messages: held.length, since: held[0]?.since };
+    const since = Math.min(held[0]?.since ?? Infinity, stored.since ?? Infinity);
+    return { messages: held.length + stored.messages, ...(since < Infinity && { since }) };
   }
 
   /** Describes a step that has let at least this many messages go since its last success. */

@@ -363,11 +363,8 @@ export class TaskList {
   }
 
   private track(task: Task): RetriedMessage {
-    task.failure ??= this.context.attempts.track(
-      this.stepOf(task),
-      recordOf(this.batch, task.index),
-      this.ticketAt(task.index),
-    );
+    const { attempts } = this.context;
+    task.failure ??= attempts.track(this.stepOf(task), recordOf(this.batch, task.index), this.ticketAt(task.index));
     return task.failure;
   }
 

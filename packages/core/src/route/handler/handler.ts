@@ -1,5 +1,5 @@
-import type { KeyReader } from "../../config/check-handler.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
+import type { KeyReader } from "../../contract/handler.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { asError, isNotAttempted, kindOf } from "../../errors/mqb-error.ts";
 import type { MessageBatch } from "../../message/batch.ts";

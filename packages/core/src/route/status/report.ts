@@ -2,7 +2,6 @@ import type { RoutePlan } from "../../config/check-route.ts";
 import { describeGuarantee } from "../../config/guarantee.ts";
 import type { SourceBacklog } from "../../contract/backlog.ts";
 import type { EndpointStatus } from "../../contract/endpoint.ts";
-import type { Waiting } from "../../contract/retry.ts";
 import { codeOf, describeError } from "../../errors/mqb-error.ts";
 import type { Attempts } from "../failure/attempts.ts";
 import type { Accounting, Drops } from "./accounting.ts";
@@ -67,7 +66,7 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   };
 
   if (plan.input.hints.scaling === "standby") status.isExclusive = true;
-  if (plan.retry) status.waiting = sum(route.attempts.waiting, connection?.input?.waiting);
+  if (plan.retry) status.waiting = route.attempts.waiting(connection?.input?.waiting);
   if (!route.hasEnded) status.lag = lagOf(route);
   if (lag.latency.count > 0) status.latency = lag.latency;
   if (route.startedAt !== undefined) status.startedAt = route.startedAt;
@@ -75,11 +74,6 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   if (connection?.output) status.output = connection.output;
 
   return redactStatus(status, redact);
-}
-
-function sum(inMemory: Waiting, stored: Waiting = { messages: 0 }): Waiting {
-  const since = Math.min(inMemory.since ?? Infinity, stored.since ?? Infinity);
-  return { messages: inMemory.messages + stored.messages, ...(since < Infinity && { since }) };
 }
 
 type HealthReport = Pick<RouteStatus, "healthy" | "error" | "errorCode" | "failure" | "recentErrors">;
