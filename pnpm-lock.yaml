@@ -3084,6 +3084,9 @@ importers:
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
       '@mqb/schedule':
         specifier: workspace:*
         version: link:../../plugins/schedule
@@ -3420,6 +3423,9 @@ importers:
       '@mqb/cli':
         specifier: workspace:*
         version: link:../../apps/cli
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
       '@mqb/testkit':
         specifier: workspace:*
         version: link:../../packages/testkit
@@ -3540,6 +3546,9 @@ importers:
       '@mqb/redis':
         specifier: workspace:*
         version: link:../../plugins/redis
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
       '@mqb/schedule':
         specifier: workspace:*
         version: link:../../plugins/schedule

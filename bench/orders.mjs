@@ -1,14 +1,14 @@
 // node bench/orders.mjs [--orders N]: the README's route from Kafka to PostgreSQL, and a route from Kafka to Kafka,
-// against a hand-written program. See compare.mjs for the other options.
+// against a hand-written program; and the first one with a stored `retry`, against itself without. See compare.mjs for the other options.
 import { createHash, randomUUID } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import adapter, { kafka } from "./brokers/kafka.mjs";
 import { compare, parseFlags, print } from "./compare.mjs";
-import { here, MQ_BRIDGE, scratchFolder } from "./paths.mjs";
+import { here, MQ_BRIDGE, MQB, scratchFolder } from "./paths.mjs";
 import { withClient } from "./postgres.mjs";
-import { routeCommand, start } from "./process.mjs";
+import { measure as measureToEnd, routeCommand, start } from "./process.mjs";
 
 const BATCH_SIZE = 1024;
 const PARTITIONS = 3;
@@ -16,6 +16,8 @@ const POLL_INTERVAL_MS = 20;
 const READ_TIMEOUT_MS = 60_000;
 /** A repeated id is one of this many latest ones. */
 const RECENT_IDS = 50;
+/** Their ids are above those of all other orders. */
+const WAITING = { count: 500_000, firstId: 1_000_000_000 };
 const FILTER = "status == 'paid'";
 const TABLE = `CREATE TABLE orders (
   id bigint PRIMARY KEY, customer text, status text, quantity integer, total numeric(12, 2), created_at timestamptz, note text)`;
@@ -31,6 +33,10 @@ const JOBS = [
   { title: "Kafka → PostgreSQL, every tenth id repeats", run: toTable, ratio: 0.8, repeatsEvery: 10 },
   { title: "Kafka → PostgreSQL, 1 in 1,000 is invalid", run: toTable, ratio: 0.8, invalidEvery: 1000 },
   { title: "Kafka → filter and edit → Kafka", run: toTopic, ratio: 1 },
+  ...["SQLite", "PostgreSQL"].flatMap((store) => [
+    { title: `retry in ${store}, nothing waits`, run: toTable, ratio: 0.85, store },
+    { title: `retry in ${store}, 500,000 wait`, run: toTable, ratio: 0.5, store, isFilled: true },
+  ]),
 ];
 
 /** The last order of each partition is always new, paid and valid, so that its row marks the end of a run. */
@@ -90,7 +96,7 @@ function sameResults(title) {
   };
 }
 
-function toTable({ title, source: { url, topic }, orders }) {
+function toTable({ title, source: { url, topic }, orders, retry }) {
   const check = sameResults(title);
   const invalid = orders.filter(({ status, quantity }) => status === "paid" && typeof quantity === "string").length;
 
@@ -108,24 +114,48 @@ function toTable({ title, source: { url, topic }, orders }) {
       return usage;
     });
 
-  return {
-    async mqb(cli) {
-      rmSync(deadLetters, { force: true });
-      const usage = await measure("mqb", (database) =>
-        routeCommand(cli, config, "paid_orders", {
-          from: `kafka://${url}/${topic}?group_id=${randomUUID()}`,
-          steps: [{ filter: FILTER }],
-          to: { uri: database, table: "orders", key: "id" },
-          dead_letter: deadLetters,
-        }),
-      );
+  async function mqb(cli, name, options) {
+    rmSync(deadLetters, { force: true });
+    const usage = await measure("mqb", (database) =>
+      routeCommand(cli, config, name, {
+        from: `kafka://${url}/${topic}?group_id=${randomUUID()}`,
+        steps: [{ filter: FILTER }],
+        to: { uri: database, table: "orders", key: "id" },
+        dead_letter: deadLetters,
+        ...options,
+      }),
+    );
 
-      const rejected = existsSync(deadLetters) ? readFileSync(deadLetters, "utf8").split("\n").length - 1 : 0;
-      if (rejected !== invalid) throw new Error(`${title}: mqb wrote ${rejected} dead letters instead of ${invalid}`);
-      return usage;
-    },
-    "by hand": () => measure("by hand", (database) => byHand({ topic, database })),
-  };
+    const rejected = existsSync(deadLetters) ? readFileSync(deadLetters, "utf8").split("\n").length - 1 : 0;
+    if (rejected !== invalid) throw new Error(`${title}: mqb wrote ${rejected} dead letters instead of ${invalid}`);
+    return usage;
+  }
+
+  const plain = (cli) => mqb(cli, "paid_orders");
+  if (retry) return { mqb: (cli) => mqb(cli, topic, { retry }), "without retry": plain };
+  return { mqb: plain, "by hand": () => measure("by hand", (database) => byHand({ topic, database })) };
+}
+
+/** Has a route store `WAITING.count` orders, for each of which its handler fails once, and reports what that takes. */
+async function fillStore(name, retry) {
+  const topic = `bench-${randomUUID()}`;
+  const { input } = await adapter.create(topic);
+  const orderWithId = (_, index) => ({ ...orderAt(index, {}), id: WAITING.firstId + index });
+  await fill(topic, Array.from({ length: WAITING.count }, orderWithId));
+
+  writeFileSync(join(folder, "fail.mjs"), 'export default () => { throw new Error("not yet"); };');
+  const from = `kafka://${input.kafka.url}/${topic}?group_id=${randomUUID()}`;
+  const command = routeCommand(MQB, config, name, { from, handler: "./fail.mjs", retry, exit_on_empty: true });
+  const { wall, rss } = await measureToEnd(command, { cwd: folder });
+  console.error(`Storing ${WAITING.count} messages took ${wall.toFixed(1)} s and ${Math.round(rss / 1024 ** 2)} MiB`);
+  await adapter.remove(topic);
+}
+
+/** Calls `use` with the `retry` of a job, whose store is new. */
+function withRetry(store, use) {
+  const retryIn = (url) => use({ after: ["1h"], key: "id", store: url });
+  if (store === "PostgreSQL") return withClient(retryIn);
+  return store ? retryIn(`sqlite:${join(folder, `${randomUUID()}.db`)}`) : use(undefined);
 }
 
 /** Returns a checksum of a topic's records that depends neither on their order nor on the order of their fields. */
@@ -197,14 +227,18 @@ function toTopic({ title, source: { url, topic }, orders }) {
   };
 }
 
-async function runJob({ title, run, ratio, ...traffic }) {
+async function runJob({ title, run, ratio, store, isFilled, ...traffic }) {
   const topic = `bench-${randomUUID()}`;
   const { input } = await adapter.create(topic);
   try {
     const orders = Array.from({ length: count }, (_, index) => orderAt(index, traffic));
     await fill(topic, orders);
-    const tools = run({ title, source: input.kafka, orders });
-    return await compare({ title, count, target: { tool: "by hand", ratio, mebibytes: 250 }, tools }, flags);
+    return await withRetry(store, async (retry) => {
+      if (isFilled) await fillStore(topic, retry);
+      const tools = run({ title, source: input.kafka, orders, retry });
+      const target = { tool: retry ? "without retry" : "by hand", ratio, mebibytes: 250 };
+      return await compare({ title, count, target, tools }, flags);
+    });
   } finally {
     await adapter.remove(topic);
   }

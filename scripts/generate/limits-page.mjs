@@ -118,6 +118,13 @@ export function limitsPage() {
         "a file or payload that was compressed with `zstd --long`",
       ],
     ]),
+    section("Routes", "A route at this limit reads no further messages and is unhealthy. A drain fails.", [
+      [
+        "Waiting messages",
+        count(constant("plugins/retry/src/store.ts", "MAX_ROWS")),
+        "the [store of `retry`](../routes/retry.md). A route continues when there is room again",
+      ],
+    ]),
     section("Listeners", "A listener rejects such a request, and keeps serving.", [
       [
         "HTTP request body",

@@ -27,6 +27,7 @@ import openai from "@mqb/openai";
 import otel from "@mqb/otel";
 import postgres from "@mqb/postgres";
 import redis from "@mqb/redis";
+import retry from "@mqb/retry";
 import schedule from "@mqb/schedule";
 import schemaRegistry from "@mqb/schema-registry";
 import sled from "@mqb/sled";
@@ -66,6 +67,7 @@ export const plugins: readonly Plugin[] = [
   objectStore,
   openai,
   otel,
+  retry,
   schedule,
   postgres,
   redis,

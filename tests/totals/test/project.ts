@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runProcess, TempDir } from "@mqb/testkit";
 import { expect, onTestFinished } from "vitest";
@@ -96,6 +96,7 @@ export async function createProject() {
         .slice(0, -1)
         .map((line) => JSON.parse(line));
     },
+    append: (file: string, messages: readonly object[]) => appendFileSync(folder.file(file), jsonLines(messages)),
     async send(target: string, messages: readonly object[]) {
       await folder.write("send.jsonl", jsonLines(messages));
       await succeed("copy", "send.jsonl", target);

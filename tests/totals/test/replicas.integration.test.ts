@@ -1,53 +1,12 @@
 import { eventually } from "@mqb/testkit";
-import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
 import { lockServer } from "../../../scripts/testing/server-control.ts";
+import { createTopic } from "./kafka.ts";
 import { createDatabase } from "./postgres.ts";
-import {
-  createProject,
-  groupBy,
-  linesOf,
-  type Reading,
-  type Row,
-  readings,
-  server,
-  uniqueName,
-  WINDOW,
-} from "./project.ts";
+import { createProject, groupBy, linesOf, type Row, readings, server, uniqueName, WINDOW } from "./project.ts";
 
 const PATIENT = { timeout: 180_000, interval: 250 };
 const spare = lockServer("postgres-spare");
-
-async function createTopic(partitions: number) {
-  const kafka = new Kafka({ brokers: [server("KAFKA")], logLevel: logLevel.NOTHING });
-  const [admin, producer] = [kafka.admin(), kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })];
-  const topic = uniqueName();
-  await Promise.all([admin.connect(), producer.connect()]);
-  await admin.createTopics({ topics: [{ topic, numPartitions: partitions }] });
-  onTestFinished(async () => {
-    await admin.deleteTopics({ topics: [topic] });
-    await Promise.all([admin.disconnect(), producer.disconnect()]);
-  });
-
-  return {
-    /** The short session lets the group notice a killed member soon. */
-    source: {
-      uri: `kafka://${server("KAFKA")}/${topic}`,
-      consumer_options: [
-        ["session.timeout.ms", "6000"],
-        ["heartbeat.interval.ms", "1000"],
-      ],
-    },
-    async send(partition: number, all: readonly Reading[]) {
-      for (let from = 0; from < all.length; from += 5000) {
-        const messages = all
-          .slice(from, from + 5000)
-          .map((reading) => ({ partition, value: JSON.stringify(reading), timestamp: `${Date.parse(reading.at)}` }));
-        await producer.send({ topic, messages });
-      }
-    },
-  };
-}
 
 async function clickhouse(sql: string): Promise<Row[]> {
   const { origin, username, password } = new URL(server("CLICKHOUSE"));

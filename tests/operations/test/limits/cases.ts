@@ -1,5 +1,6 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { gzipSync } from "node:zlib";
 import { expect } from "vitest";
 import { type Cases, envelopeLine, expectServing, folderWith, listen, post, refusal, run } from "./harness.ts";
@@ -96,6 +97,23 @@ export const CASES: Cases = {
     return await refusal({ "in.jsonl": '{"id":1}\n', "out.csv": header }, "copy", "in.jsonl", "out.csv", "--append");
   },
   "Window of zstd": (limit) => refusal({ "in.jsonl.zst": zstdFrame(limit) }, "copy", "in.jsonl.zst", "null:"),
+
+  async "Waiting messages"(limit) {
+    const route = {
+      from: "in.jsonl",
+      to: "out.jsonl",
+      retry: { after: ["1h"], store: "sqlite:retry.db?table=waiting" },
+    };
+    const folder = folderWith({ "mqb.yaml": JSON.stringify({ routes: { r: route } }), "in.jsonl": "" });
+    await run(folder, "run", "--drain");
+
+    const database = new DatabaseSync(join(folder, "retry.db"));
+    database.exec(`WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < ${limit})
+      INSERT INTO waiting (id, due_at, claimed_until, stored_at) SELECT n, ${Date.now() + 3_600_000}, 0, 0 FROM numbers`);
+    database.close();
+    appendFileSync(join(folder, "in.jsonl"), "{}\n");
+    return await refusal(folder, "run", "--drain");
+  },
 
   "HTTP request body": (limit) => rejectedPost(413, Buffer.alloc(0), { "content-length": limit + 1 }),
   "Expansion of an HTTP body": () =>

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { edit, type Raise, raiseByte, raiseField, raiseStateFile, type Scenario, thenRun } from "../scenario.ts";
 import type { Servers } from "../servers.ts";
 import { appendToInput, idsIn, outputIds, RUN } from "./parts.ts";
 
 /** The keys of a fixture must not expire. */
 const CENTURY_SECONDS = 100 * 365 * 86_400;
+/** The shortest delay that is stored. */
+const RETRY_DELAY_MS = 10_001;
 const STORES = { postgres: "${PG}", mariadb: "${MYSQL}", mongodb: "${MONGO}", redis: "${REDIS}" };
 
 type Store = keyof typeof STORES & keyof Servers;
@@ -81,6 +84,36 @@ function window(store: "postgres" | "mariadb" | undefined): Scenario {
   };
 }
 
+/** The first message fails once, so that all of them wait: those after the upgrade behind the stored ones. */
+function retry(store: "postgres" | "mariadb" | undefined): Scenario {
+  const handler = `export default (message, { attempt }) => {
+  if (message.json().id === 1 && attempt === 1) throw new Error("not yet");
+  return message;
+};
+`;
+  const { servers, command } = withStep({}, store);
+  const options = { after: [`${RETRY_DELAY_MS}ms`], key: "shop", store: store ? STORES[store] : "sqlite:retry.db" };
+  return {
+    servers,
+    command,
+    route: { from: "-", handler: "./handler.mjs", to: "out.jsonl", retry: options, exit_on_empty: true },
+    feed({ files }, ids) {
+      files.write("handler.mjs", handler);
+      files.write("in.jsonl", ids.map((id) => `{"id":${id},"shop":"a"}\n`).join(""));
+    },
+    async record(installation) {
+      await installation.run(command);
+      await sleep(RETRY_DELAY_MS);
+    },
+    delivered: outputIds,
+    formats: {
+      "waiting messages": raiseField(/retry\.db$|mqb_retry/),
+      "name of their store": raiseField(/waiting\.json$/),
+    },
+    mayChange: /retry\.db|mqb_retry/,
+  };
+}
+
 const markCollection = edit(/^mongodb/, (text) => text.replace('"documents":[', '$&{"_id":"mqb_format_2"},'));
 
 function markKeys(server: "postgres" | "mariadb"): Raise {
@@ -112,6 +145,9 @@ export const STEPS: Record<string, Scenario> = {
   "window-sqlite": window(undefined),
   "window-postgres": window("postgres"),
   "window-mariadb": window("mariadb"),
+  "retry-sqlite": retry(undefined),
+  "retry-postgres": retry("postgres"),
+  "retry-mariadb": retry("mariadb"),
   "aggregate-postgres": aggregate(markStates("postgres"), "postgres"),
   "aggregate-mariadb": aggregate(markStates("mariadb"), "mariadb"),
   "aggregate-mongodb": aggregate(markCollection, "mongodb"),
