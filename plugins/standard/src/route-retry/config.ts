@@ -20,7 +20,8 @@ const options = z.strictObject(
   {
     after: delays,
     store: z.string({ error: "expected the URL of a database, or none" }).min(1).nullish(),
-    key: z.custom(isKey, { error: NOT_A_KEY }).nullish(),
+    // The hint for an unknown field needs a JSON Schema, which `z.custom` does not have.
+    key: z.unknown().refine(isKey, { error: NOT_A_KEY }).nullish(),
   },
   { error: NOT_A_LIST },
 );

@@ -1,4 +1,5 @@
 import type { Problems, RetryPlan, RoutePlan } from "@mqb/sdk/unstable";
+import { keyTemplate } from "../keys.ts";
 
 type Refusal = readonly [message: string, hint: string];
 
@@ -29,11 +30,16 @@ function hasRetryStep({ middlewares, children }: Pick<RoutePlan["output"], "midd
   return middlewares.some(({ definition }) => definition.commands?.role === "retry") || branches.some(hasRetryStep);
 }
 
+/** A field equals its template. A function equals only itself, because closures can share their source text. */
+function normalized(key: RetryPlan["key"]): RetryPlan["key"] {
+  return typeof key === "string" ? keyTemplate(key) : key;
+}
+
 function ofKey({ input, handler }: RoutePlan, { key }: RetryPlan): Refusal | undefined {
   if (key === undefined) return undefined;
   if (input.input.changes)
     return ["retry.key would let change events pass each other, which breaks their transactions", "remove retry.key"];
-  if (handler?.key !== undefined && String(handler.key) !== String(key))
+  if (handler?.key !== undefined && normalized(handler.key) !== normalized(key))
     return [
       "retry.key differs from the key of the handler, and a route keeps the order of only one key",
       "remove the key of the handler, which then uses retry.key",
