@@ -78,7 +78,7 @@ describe("the structure of a route", () => {
     expect(errorsOf({ concurency: 4, zzz: 1 })).toEqual([
       'UNKNOWN_FIELD concurency: a route has no field "concurency" (did you mean "concurrency"?)',
       expect.stringMatching(
-        /^UNKNOWN_FIELD zzz: a route has no field "zzz" \(known: from, steps, to, input, handler, output, .*required_delivery, on_error, dead_letter\)$/,
+        /^UNKNOWN_FIELD zzz: a route has no field "zzz" \(known: from, steps, to, input, handler, output, .*required_delivery, on_error, dead_letter, retry\)$/,
       ),
     ]);
   });

@@ -1,7 +1,7 @@
 import { vi } from "vitest";
 import { type Bridge, createBridge } from "../../src/bridge/bridge.ts";
 import type { EndpointHints, InputCapabilities, OutputCapabilities } from "../../src/contract/capabilities.ts";
-import type { OpenContext } from "../../src/contract/context.ts";
+import type { OpenContext, PluginServices } from "../../src/contract/context.ts";
 import type { EndpointDefinition, MiddlewareDefinition } from "../../src/contract/definition.ts";
 import type { Consumer, Publisher } from "../../src/contract/endpoint.ts";
 import type { HandlerConfig } from "../../src/contract/handler.ts";
@@ -24,6 +24,7 @@ export interface HarnessOptions<C extends Consumer, P extends Publisher> {
   readonly hints?: EndpointHints;
   readonly middlewares?: Readonly<Record<string, MiddlewareDefinition>>;
   readonly endpoints?: Readonly<Record<string, EndpointDefinition>>;
+  readonly services?: Partial<PluginServices>;
   readonly handler?: HandlerConfig | undefined;
   /** Further fields of the route. */
   readonly route?: Readonly<Record<string, unknown>>;
@@ -60,7 +61,8 @@ export function harness<C extends Consumer = FakeConsumer, P extends Publisher =
     ),
     ...options.endpoints,
   };
-  const registry = createRegistry([plugin({ endpoints, middlewares: options.middlewares ?? {} })]);
+  const { middlewares = {}, services = {} } = options;
+  const registry = createRegistry([plugin({ endpoints, middlewares, services })]);
   const waits = options.waitMs !== undefined && { drainWaitsUntil: clock.monotonic() + options.waitMs };
   const bridge = createBridge({ registry, clock, log, baseDir: "/nowhere", ...waits });
   const config = { input: { source: {} }, handler: options.handler, output: { sink: {} }, ...options.route };

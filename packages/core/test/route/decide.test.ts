@@ -36,7 +36,7 @@ const DRAIN: Facts = { givesUp: true };
 const FAIL: Facts = { onInvalid: "fail" };
 const LAST: Facts = { failures: 3, attempts: 3 };
 const EXHAUSTED: Facts = { isExhausted: true };
-const BROKEN: Facts = { ...LAST, letGoInARow: 3, msSinceLetGo: 59_999 };
+const BROKEN: Facts = { ...LAST, letGoInARow: 100, msSinceLetGo: 59_999 };
 const LOST: Facts = { needsReconnect: true };
 const THROTTLED: Facts = { ...DRAIN, isThrottled: true, outages: 10 };
 const FILE: Facts = { hasLetterFile: true };
@@ -88,7 +88,8 @@ const TABLE: Record<Failure["class"], Row[]> = {
     ["that is exhausted", EXHAUSTED, "nack", "continue", { delayMs: 10_000 }],
     ["that is exhausted, with dead_letter", { ...EXHAUSTED, ...LETTERS }, "dead_letter", "continue"],
     ["that is exhausted, in a drain", { ...EXHAUSTED, ...DRAIN }, "nack", "fail"],
-    ["after two in a row", { ...BROKEN, letGoInARow: 2 }, "nack", "continue"],
+    ["after 99 in a row", { ...BROKEN, letGoInARow: 99 }, "nack", "continue"],
+    ["after 99 in a row, in a drain", { ...BROKEN, ...LETTERS, ...DRAIN, letGoInARow: 99 }, "dead_letter", "continue"],
     ["of a broken target", BROKEN, "retry", "continue"],
     ["of a broken target, with dead_letter", { ...BROKEN, ...LETTERS }, "retry", "continue"],
     ["of a broken target, after a minute", { ...BROKEN, msSinceLetGo: 60_000 }, "nack", "continue"],

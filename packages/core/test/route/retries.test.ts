@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { ACCEPTED, failed, type Message, MqbError } from "../../src/index.ts";
+import { ACCEPTED, failed, type Message, MqbError, sleep } from "../../src/index.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { type HarnessOptions, harness } from "../fakes/harness.ts";
 import type { FakeLogger } from "../fakes/logger.ts";
@@ -120,21 +120,75 @@ it("the status lists a repeated failure after the route has recovered", async ()
 });
 
 describe("dead letters", () => {
-  it("are limited to one a minute after three in a row", async () => {
+  it("are limited to one a minute after 100 in a row", async () => {
     let isBroken = true;
     const { clock, dead, route, partition } = await start(
-      20,
+      120,
       failing(() => isBroken),
       { route: DEAD_LETTER },
     );
     await clock.advance(60_000);
-    expect([dead.texts.length, route.status().healthy]).toEqual([3, false]);
+    expect([dead.texts.length, route.status().healthy]).toEqual([100, false]);
     await clock.advance(60_000);
-    expect(dead.texts).toHaveLength(4);
+    expect(dead.texts).toHaveLength(101);
 
     isBroken = false;
     await clock.advance(10_000);
-    expect([partition.committed, route.status().healthy]).toEqual([20, true]);
+    expect([partition.committed, route.status().healthy]).toEqual([120, true]);
+  });
+
+  it.each([
+    [2, true],
+    [3, false],
+  ])("after %i in a row, leave the route healthy: %s", async (length, healthy) => {
+    const { clock, dead, route } = await start(
+      length,
+      failing(() => true),
+      { route: DEAD_LETTER },
+    );
+    await clock.advance(30_000);
+    expect([dead.texts, route.status().healthy]).toEqual([offsets(length), healthy]);
+  });
+
+  it("do not slow an ordered route down if ten bad messages are adjacent", async () => {
+    const isBad = (text: string) => Number(text) >= 10 && Number(text) < 20;
+    const handler = (message: Message) => (isBad(message.text()) ? Promise.reject(new TypeError("bug")) : message);
+    const options = { output: KEYED, handler, route: { ...DEAD_LETTER, concurrency: 16 } };
+    const { clock, dead, publisher, route } = await start(100, () => undefined, options);
+
+    // The ten attempts of each take 10.22 s.
+    await clock.advance(103_000);
+    expect(dead.texts).toEqual(offsets(100).filter(isBad));
+    expect(publisher.texts).toEqual(offsets(100).filter((text) => !isBad(text)));
+    expect(route.status().healthy).toBe(true);
+  });
+
+  it.each([
+    { bad: 3, good: 0, outcome: "completed", letters: 3, committed: 3 },
+    { bad: 4, good: 0, outcome: "failed", letters: 4, committed: 4 },
+    { bad: 100, good: 1, outcome: "completed", letters: 100, committed: 101 },
+    { bad: 101, good: 1, outcome: "failed", letters: 100, committed: 100 },
+  ])("leave a drain of $bad bad messages and then $good good ones $outcome", async ({ bad, good, ...expected }) => {
+    const { clock, route, dead, partition } = await start(
+      bad + good,
+      failing((offset) => offset < bad),
+      { output: KEYED, route: { ...DEAD_LETTER, exit_on_empty: true, max_attempts: 1, batch_size: 1 } },
+    );
+    const { outcome } = await clock.run(route.done);
+    expect({ outcome, letters: dead.texts.length, committed: partition.committed }).toEqual(expected);
+  });
+
+  it("are named in the error of a drain that ends in their streak", async () => {
+    const { clock, route } = await start(
+      5,
+      failing(() => true),
+      { route: { ...DEAD_LETTER, exit_on_empty: true } },
+    );
+    expect((await clock.run(route.done)).error).toMatchObject({
+      code: "MQB_CORE_TARGET_BROKEN",
+      message: expect.stringContaining("5 messages in a row"),
+      cause: { message: "HTTP 500" },
+    });
   });
 
   it("are not limited if messages between them succeed", async () => {
@@ -157,23 +211,26 @@ describe("dead letters", () => {
   });
 });
 
-it("a queue gets one nack a minute after three in a row, until a message succeeds", async () => {
-  let isBroken = true;
-  const consumer = new FakeConsumer(offsets(8).map((text) => [text]));
-  const publisher = new FakePublisher(failing((offset) => isBroken || offset === 7));
+it("a queue gets one nack a minute after 100 in a row, until a message succeeds", async () => {
+  let fails = (_offset: number) => true;
+  const consumer = new FakeConsumer(offsets(105).map((text) => [text]));
+  const publisher = new FakePublisher(failing((offset) => fails(offset)));
   const { route, clock } = harness({ consumer, publisher, route: { max_attempts: 2 } });
   await route.start();
 
+  // The route pauses for up to a second after each nack.
+  await clock.advance(120_000);
+  expect([consumer.nacked, route.status().healthy]).toEqual([offsets(100), false]);
   await clock.advance(59_000);
-  expect([consumer.nacked, route.status().healthy]).toEqual([offsets(3), false]);
+  expect([consumer.nacked.length, route.status().healthy]).toEqual([101, false]);
   await clock.advance(59_000);
-  expect([consumer.nacked.length, route.status().healthy]).toEqual([4, false]);
-  await clock.advance(59_000);
-  expect([consumer.nacked.length, route.status().healthy]).toEqual([5, false]);
+  expect([consumer.nacked.length, route.status().healthy]).toEqual([102, false]);
 
-  isBroken = false;
-  await clock.advance(11_000);
-  expect([consumer.acked.toSorted(), route.status().healthy]).toEqual([["5", "6"], true]);
+  const [first, second, last] = offsets(105).filter((text) => !consumer.nacked.includes(text));
+  fails = (offset) => String(offset) === last;
+  await clock.advance(21_000);
+  expect([consumer.acked.toSorted(), route.status().healthy]).toEqual([[first, second], true]);
+  expect(consumer.nacked.slice(102)).toEqual([last]);
 });
 
 describe("the log of a failing route", () => {
@@ -360,14 +417,55 @@ describe("a sink that makes a request per message", () => {
     expect([accepted.length, dead.texts]).toEqual([99, ["5"]]);
   });
 
-  it("has only three dead-lettered if it rejects all", async () => {
-    expect((await startApi(100, notFound)).dead.texts).toEqual(offsets(3));
+  it("has only 100 dead-lettered if it rejects all", async () => {
+    expect((await startApi(300, notFound)).dead.texts).toEqual(offsets(100));
   });
 
   it("is not considered broken by adjacent failures that many messages have passed", async () => {
     const serverError = () => new MqbError("MQB_TEST", "retryable", "HTTP 500");
     const { dead } = await startApi(100, (offset) => (offset < 6 ? serverError() : undefined));
     expect(dead.texts.toSorted()).toEqual(offsets(6));
+  });
+});
+
+describe("an outage of one message", () => {
+  const overloaded = new MqbError("MQB_TEST", "retryable", "HTTP 504", { outage: "overloaded" });
+
+  /** Another message arrives each second, and succeeds unless `isDown` says otherwise. */
+  async function runBesideOthers(error: MqbError, isDown = (_offset: number) => false) {
+    const arrival = (text: string) => () => sleep(clock, 1000).then(() => consumer.deliver([text]));
+    const consumer: FakeConsumer = new FakeConsumer(offsets(80).map(arrival));
+    const dead = new FakePublisher();
+    const fails = (offset: number) => offset === 0 || isDown(offset);
+    const send: Send = (batch) => Array.from(batch, (one) => (fails(Number(one.text())) ? failed(error) : ACCEPTED));
+    const { route, clock } = harness({
+      consumer,
+      publisher(context) {
+        context.slowStep(5);
+        return new FakePublisher(send);
+      },
+      output: { ordered: false },
+      endpoints: { dead: sink(() => dead) },
+      route: { ...DEAD_LETTER, max_attempts: 3 },
+    });
+    await route.start();
+    await clock.advance(120_000);
+    return { letters: dead.texts, delivered: route.status().accounting.delivered };
+  }
+
+  it("uses attempts if the server is overloaded only for that one", async () => {
+    expect(await runBesideOthers(overloaded)).toEqual({ letters: ["0"], delivered: 79 });
+  });
+
+  it("uses no further attempts once the others fail too", async () => {
+    expect(await runBesideOthers(overloaded, (offset) => offset > 1)).toEqual({ letters: [], delivered: 1 });
+  });
+
+  it.each([
+    ["throttles it", new MqbError("MQB_THROTTLED", "retryable", "HTTP 429")],
+    ["is unreachable", new MqbError("MQB_TEST", "retryable", "refused", { outage: "unreachable" })],
+  ])("uses no attempts if the server %s", async (_, error) => {
+    expect(await runBesideOthers(error)).toEqual({ letters: [], delivered: 79 });
   });
 });
 

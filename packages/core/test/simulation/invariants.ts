@@ -1,9 +1,9 @@
-import { isOrdered, keyOf, MESSAGES, predecessorOf, type Scenario } from "./scenario.ts";
+import { hasKey, isOrdered, keyOf, MESSAGES, predecessorOf, type Scenario } from "./scenario.ts";
 import type { SourceObserver } from "./source.ts";
 
 const FIRST_BACKOFF_MS = 20;
 /** After this many dead letters or nacks in a row, the route may hold a message beyond `max_attempts`. */
-const BROKEN_TARGET = 3;
+const BROKEN_TARGET = 100;
 
 /** Message 7 has the payload `7`, and the handler's results for it are `7.0`, `7.1` and so on. */
 export function messageOf(payload: string): number {
@@ -91,7 +91,7 @@ export class Invariants implements SourceObserver {
     this.check(calls.size < scenario.route.concurrency, "too many calls have overlapped");
 
     const busyKeys = new Set([...calls].flat().map((number) => keyOf(number, scenario)));
-    for (const number of scenario.handler.includes("key") ? numbers : []) {
+    for (const number of hasKey(scenario) ? numbers : []) {
       const key = keyOf(number, scenario);
       this.check(key === undefined || !busyKeys.has(key), `two calls of key ${key} have overlapped`);
 
@@ -113,7 +113,7 @@ export class Invariants implements SourceObserver {
   /** Call it when a slow call ends that nothing but its own key had to wait for. */
   checkOthersHandled(slow: number): void {
     const { scenario } = this;
-    const slowKey = scenario.handler.includes("key") ? keyOf(slow, scenario) : undefined;
+    const slowKey = hasKey(scenario) ? keyOf(slow, scenario) : undefined;
 
     for (let number = 0; number < MESSAGES; number++) {
       const mayWait = number === slow || (slowKey !== undefined && keyOf(number, scenario) === slowKey);
@@ -134,9 +134,11 @@ export class Invariants implements SourceObserver {
   /** A message has failed transiently, in a call of its own or with an error of its own. */
   failedAlone(payload: string): void {
     this.log(`${payload} fails`);
-    const { source, hasDeadLetter, route } = this.scenario;
+    const { source, hasDeadLetter, route, retry } = this.scenario;
     const times = this.attemptsOf(messageOf(payload));
-    const backoffMs = Math.min(10_000, FIRST_BACKOFF_MS * 2 ** (times.length - 1));
+    const backoffMs = retry
+      ? (retry.delaysMs[times.length - 1] ?? retry.delaysMs.at(-1)!)
+      : Math.min(10_000, FIRST_BACKOFF_MS * 2 ** (times.length - 1));
     this.check(times.length === 0 || this.now() - times.at(-1)! >= backoffMs - 1, `${payload} had no backoff`);
 
     times.push(this.now());

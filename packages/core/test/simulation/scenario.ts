@@ -3,6 +3,8 @@ import type { Random } from "../fakes/random.ts";
 export const MESSAGES = 40;
 const KEYS = 5;
 export const SLOW_CALL_MS = 20_000;
+const SHORT_DELAYS_MS: readonly number[] = [100, 3000];
+const LONG_DELAYS_MS: readonly number[] = [12_000, 5];
 
 export type Scenario = ReturnType<typeof chooseScenario>;
 
@@ -22,6 +24,7 @@ export function chooseScenario(random: Random) {
     route: { ...scenario.route, ...room },
     fault: "failing twice",
     faultyStep: "handler",
+    retry: scenario.retry && { ...scenario.retry, delaysMs: SHORT_DELAYS_MS },
     disturbance: "none",
     ending: random.pick("drain", "run"),
     onlyKeyWaits: true,
@@ -82,7 +85,13 @@ function combineFreely(random: Random) {
     disturbanceAtMs: random.int(0, 1000),
     ending,
     stopAtMs: random.int(0, random.pick(200, 3000)),
+    retry: random.chance(0.4) ? chooseRetry(random) : undefined,
   } as const;
+}
+
+/** A `retry` whose messages wait in memory. */
+function chooseRetry(random: Random) {
+  return { delaysMs: random.pick(SHORT_DELAYS_MS, LONG_DELAYS_MS), hasKey: random.chance(0.5) };
 }
 
 /** Returns a random key for each message. In some scenarios, most messages have the same one. */
@@ -92,13 +101,18 @@ function chooseKeys(random: Random): number[] {
 }
 
 /** Whether later messages must wait for a failed one, at least those of its key. */
-export function isOrdered({ sink, handler }: Scenario): boolean {
-  return sink === "upsert" || handler.includes("key");
+export function isOrdered(scenario: Scenario): boolean {
+  return scenario.sink === "upsert" || hasKey(scenario);
 }
 
-/** Returns the key of a message. Some of the source's records have none. */
-export function keyOf(number: number, { handler, keys }: Scenario): number | undefined {
-  if (handler === "source key" && number % 7 === 6) return undefined;
+/** Whether the handler or `retry` has a key. */
+export function hasKey({ handler, retry }: Scenario): boolean {
+  return handler.includes("key") || retry?.hasKey === true;
+}
+
+/** Returns the key of a message. Some of the source's records have none, unless `retry.key` gives them one. */
+export function keyOf(number: number, { handler, keys, retry }: Scenario): number | undefined {
+  if (handler === "source key" && number % 7 === 6) return retry?.hasKey ? KEYS : undefined;
   return keys[number];
 }
 

@@ -12,6 +12,7 @@ import {
   type Route,
   sleep,
 } from "../../src/index.ts";
+import { configuredKey, type RetryPlanner } from "../../src/unstable.ts";
 import type { FakeClock } from "../fakes/clock.ts";
 import { never } from "../fakes/deferred.ts";
 import { harness } from "../fakes/harness.ts";
@@ -26,6 +27,19 @@ import { CAPABILITIES, SimulatedSource } from "./source.ts";
 const RUN_MS = 150_000;
 const RUN_STEP_MS = 15_000;
 const REBALANCE_MS = 5000;
+
+const key = (message: Message) => message.metadata.get("key");
+
+/** Takes the `retry` of a scenario as it is. The planner that reads a configuration is in a plugin, which core cannot import. */
+const retryPlanner: RetryPlanner = {
+  plan({ raw, input, registry }, problems) {
+    const { delaysMs, hasKey } = raw["retry"] as NonNullable<Scenario["retry"]>;
+    const keys = hasKey ? { key, keyOf: configuredKey(key, registry, problems) } : { key: undefined, keyOf: undefined };
+    const after = delaysMs.map((ms) => `${ms}ms`);
+    return { input, retry: { after, delaysMs, hasDefaultAttempts: false, store: undefined, ...keys } };
+  },
+  check() {},
+};
 
 /** Defines one test for each seed from `first` to `last`. */
 export function simulateSeeds(first: number, last: number): void {
@@ -147,7 +161,9 @@ class Simulation {
         ...scenario.route,
         exit_on_empty: draining,
         dead_letter: scenario.hasDeadLetter ? { dead: {} } : null,
+        retry: scenario.retry,
       },
+      services: { retry: retryPlanner },
       handler: this.handler(),
     });
     this.clock = clock;
@@ -155,7 +171,6 @@ class Simulation {
   }
 
   private handler(): HandlerConfig | undefined {
-    const key = (message: Message) => message.metadata.get("key");
     const batch = async (messages: readonly Message[], { signal }: HandlerContext) => {
       const { clock } = this;
       await this.work(messages.map((message) => messageOf(message.text())));
