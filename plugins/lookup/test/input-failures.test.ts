@@ -1,5 +1,6 @@
 import { createBridge, createRegistry } from "@mqb/core";
 import { type InputCapabilities, Message, type OpenContext, type Publisher, sleep } from "@mqb/core/plugin";
+import standard from "@mqb/standard";
 import { CollectingPublisher, FakeClock, fakePlugin, ScriptedConsumer } from "@mqb/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import plugin from "../src/index.ts";
@@ -25,7 +26,7 @@ async function start(remote: Publisher, options = {}, input: Partial<InputCapabi
     letters: { publisher: letters },
     remote: { publisher: remote, output: { readOnly: true } },
   });
-  const route = createBridge({ registry: createRegistry([fakes, plugin]), clock }).route<unknown>("r", {
+  const route = createBridge({ registry: createRegistry([fakes, standard, plugin]), clock }).route<unknown>("r", {
     input: { source: {}, middlewares: [{ lookup: CONFIG }] },
     output: { sink: {} },
     ...options,
@@ -79,6 +80,23 @@ it.each([401, 503])("waits during HTTP %i, unhealthy and without letters, and ke
   await lab.run(20_000);
   expect([lab.written(), lab.route.status().healthy]).toEqual([[0, 1, 2, 3, 4], true]);
   expect(lab.letters.messages).toEqual([]);
+});
+
+it("repeats a lookup after the delays of the route's retry", async () => {
+  const clock = new FakeClock();
+  const times: number[] = [];
+  const remote = new FakeEndpoint((request) => {
+    if (numberOf(request) !== 1) return "1";
+    times.push(clock.monotonic());
+    return new Message("", { http_status_code: "500" });
+  });
+  const retry = { after: ["1s", "1m", "10m"], store: "none" };
+  const lab = await start(remote, { retry, dead_letter: { letters: {} } }, {}, clock);
+  lab.push(3);
+  await lab.run(700_000);
+
+  expect(times).toEqual([0, 1000, 61_000, 661_000]);
+  expect([lab.written(), lab.letters.messages.map(numberOf)]).toEqual([[0, 2], [1]]);
 });
 
 it("leaves a message at the source if its letter is not written", async () => {
