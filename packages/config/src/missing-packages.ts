@@ -1,5 +1,6 @@
 import { formatPath, type Registry } from "@mqb/core";
 import { isMap } from "@mqb/core/plugin";
+import { storeScheme } from "@mqb/sdk";
 import type { DocumentProblem } from "./document/problem.ts";
 import { type Path, valueAt } from "./document/source-map.ts";
 import { configErrors } from "./errors.ts";
@@ -13,15 +14,22 @@ const PACKAGE_BY_CODE: Readonly<Record<string, string>> = {
   MQB_CORE_NO_EXPRESSIONS: "@mqb/expression",
   MQB_CONFIG_NO_SCHEDULER: "@mqb/schedule",
 };
-/** The errors of a URI, whose hint already names the missing package. */
-const URI_CODES: readonly string[] = [configErrors.URI_SCHEME.code, configErrors.URI_MIDDLEWARE.code];
+/** The errors of a URI and of the store of `retry`, whose hint names the package if that is what is missing. */
+const HINTING_CODES: readonly string[] = [
+  configErrors.URI_SCHEME.code,
+  configErrors.URI_MIDDLEWARE.code,
+  "MQB_CONFIG_VALUE",
+];
+const SQL_PACKAGES = ["@mqb/sqlite", "@mqb/postgres", "@mqb/mysql"];
 /** Maximum number of locations in one message. */
 const MAX_LOCATIONS = 20;
 
 type NotInstalled = keyof typeof KIND_BY_CODE;
 
 export function isNotInstalled(problem: Pick<DocumentProblem, "code" | "hint">): boolean {
-  return isUnknownName(problem) || (URI_CODES.includes(problem.code) && problem.hint?.startsWith("install ") === true);
+  return (
+    isUnknownName(problem) || (HINTING_CODES.includes(problem.code) && problem.hint?.startsWith("install ") === true)
+  );
 }
 
 function isUnknownName(problem: { readonly code: string }): boolean {
@@ -36,12 +44,34 @@ export function withInstall(
   registry: Registry,
   install: Install | undefined,
 ): DocumentProblem & { readonly package?: string } {
+  if (problem.code === "MQB_CONFIG_VALUE" && formatPath(path) === "retry.store")
+    return withStorePackages(problem, valueAt(config, path), registry, install);
   if (!isUnknownName(problem)) return problem;
   const provider = PACKAGE_BY_CODE[problem.code] ?? findProvider(problem.code as NotInstalled, config, path, registry);
   if (provider === undefined) return problem;
   const packages = provider.split(" or ");
   const hint = install ? packages.map(install).join(", or ") : `install ${provider}`;
   return { ...problem, hint, package: provider };
+}
+
+/** The store of `retry` needs two packages, and one error names both. */
+function withStorePackages(
+  problem: DocumentProblem,
+  url: unknown,
+  registry: Registry,
+  install: Install | undefined,
+): DocumentProblem & { readonly package?: string } {
+  if (typeof url !== "string" || url === "") return problem;
+
+  const scheme = storeScheme(url) ?? "file";
+  const driver = registry.store(scheme) ? undefined : registry.packageFor("store", scheme);
+  const packages = SQL_PACKAGES.filter((name) => name === driver);
+  if (!registry.service("retry-store")) packages.unshift("@mqb/retry");
+  if (packages.length === 0) return problem;
+
+  const provider = packages.join(" and ");
+  const hint = install ? install(packages.join(" ")) : `install ${provider}`;
+  return { ...problem, message: `no plugin stores waiting messages in ${scheme}`, hint, package: provider };
 }
 
 /** Merges the problems of each missing package into the first one, which then lists all locations. */

@@ -51,7 +51,8 @@ export function namesInRoutes(routes: readonly unknown[]): Names {
     if (schedule !== undefined) names.scheduler = true;
     if (isMap(schedule)) collectNames(schedule, names);
     const { handler } = route;
-    if (isMap(handler) && typeof handler["key"] === "string") names.services = ["keys"];
+    if (isMap(handler) && typeof handler["key"] === "string") addService("keys", names);
+    if (route["retry"] != null) collectRetry(route["retry"], names);
     if (isShortRoute(route)) {
       // Its other components are known only during its expansion, which the host repeats with the missing plugins.
       names.expressions = true;
@@ -66,6 +67,20 @@ export function namesInRoutes(routes: readonly unknown[]): Names {
     if (route["dead_letter"] != null) collectNames(route["dead_letter"], names);
   }
   return names;
+}
+
+function addService(name: string, names: MutableNames): void {
+  names.services = [...new Set(names.services).add(name)];
+}
+
+/** The plugin of a database provides its driver together with its state store. */
+function collectRetry(retry: unknown, names: MutableNames): void {
+  addService("retry", names);
+
+  const store = isMap(retry) ? retry["store"] : undefined;
+  if (typeof store !== "string" || store === "none") return;
+  addService("retry-store", names);
+  collectNames(store, names);
 }
 
 /** A state store path implies the `file:` scheme. */

@@ -5,6 +5,7 @@ import { isSecretName, isSecretPair, mayBeSecretName } from "../redact/secret-na
 import { parseUri } from "../uri/parse.ts";
 import { entryOf, type Field, memberOf, membersOf } from "./field.ts";
 import { HANDLER_FIELD, isInlineHandler } from "./handler.ts";
+import { RETRY_FIELD } from "./retry.ts";
 import type { Schemas } from "./schemas.ts";
 
 /** A value of an unvalidated route, with its schema information. */
@@ -12,7 +13,7 @@ export interface VisitedValue {
   /** Relative to the route. */
   readonly path: Path;
   readonly value: unknown;
-  /** Absent for route options other than `handler`, unknown fields and plugins that are not installed. */
+  /** Absent for route options other than `handler` and `retry`, unknown fields and plugins that are not installed. */
   readonly field?: Field;
   /** The enclosing endpoint or middleware, and the path within its configuration. */
   readonly owner?: { readonly name: string; readonly path: Path };
@@ -37,6 +38,7 @@ export function walkRoute(
   for (const [key, value] of Object.entries(route)) {
     if (ENDPOINT_KEYS.includes(key)) walk.endpoint(value, [key], false);
     else if (key === "steps") walk.middlewares(value, [key], false);
+    else if (key === "retry") walk.value({ path: [key], value, field: RETRY_FIELD, isSecret: false });
     else if (key !== "handler") walk.value({ path: [key], value, isSecret: isSecretName(key) });
     else if (!isInlineHandler(value)) walk.value({ path: [key], value, field: HANDLER_FIELD, isSecret: false });
   }

@@ -3,6 +3,7 @@ import { isMap, type MessageEffects, type Side } from "@mqb/core/plugin";
 import { entriesOf, type Path, valueAt } from "../document/source-map.ts";
 import { annotatedMembers, entryOf, type Field, memberOf } from "../fields/field.ts";
 import { HANDLER_FIELD } from "../fields/handler.ts";
+import { RETRY_FIELD } from "../fields/retry.ts";
 import type { Schemas } from "../fields/schemas.ts";
 
 /** A valid route, prepared for linting. */
@@ -14,11 +15,11 @@ export interface LintContext {
   readonly isCopy: boolean;
   /** All endpoints, including nested ones, outermost first. */
   readonly endpoints: readonly EndpointComponent[];
-  /** All endpoints and middlewares, and the handler. */
+  /** All endpoints and middlewares, the handler and `retry`. */
   readonly components: readonly Component[];
 }
 
-/** One endpoint or middleware of a route, or its handler. */
+/** One endpoint or middleware of a route, or its handler or `retry`. */
 export interface Component {
   /** How messages name it. For an endpoint this is its URI scheme, so compare `endpoint.type` instead. */
   readonly name: string;
@@ -83,15 +84,15 @@ export function createLintContext(
   if (plan.deadLetter) add(plan.deadLetter, output);
 
   const components = endpoints.flatMap((item): Component[] => [item, ...item.middlewares]);
-  if (plan.handler) components.push(handlerComponent(config));
+  if (plan.handler) components.push(fieldComponent(config, "handler", HANDLER_FIELD));
+  if (plan.retry) components.push(fieldComponent(config, "retry", RETRY_FIELD));
   return { name, plan, isExpanded, isCopy, endpoints, components };
 }
 
-function handlerComponent(route: unknown): Component {
-  const path = ["handler"];
+function fieldComponent(route: unknown, name: string, field: Field): Component {
+  const path = [name];
   const written = valueAt(route, path);
-  const leaves = leavesIn(written, HANDLER_FIELD);
-  return { name: "handler", side: "output", path, config: written, written, field: HANDLER_FIELD, leaves };
+  return { name, side: "output", path, config: written, written, field, leaves: leavesIn(written, field) };
 }
 
 function endpointComponent(endpoint: ResolvedEndpoint, route: unknown, schemas: Schemas): EndpointComponent {

@@ -1,6 +1,7 @@
 import type { JsonSchema } from "@mqb/core/plugin";
 import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import { HANDLER_OPTIONS } from "../fields/handler.ts";
+import { RETRY_DELAYS, RETRY_OPTIONS } from "../fields/retry.ts";
 import { objectSchema, orVariable, type Properties, ref } from "./node.ts";
 
 const SCHEDULE_PROPERTIES: Properties = {
@@ -78,8 +79,14 @@ export function routeProperties(): Properties {
         "The endpoint that receives each message that fails in an input middleware, the handler or the output, unless a `dlq` takes it. If this endpoint fails, the message stays at the source.",
       ...ref("outputEndpoint"),
     },
+    retry: {
+      description:
+        "The delays after transient failures of the steps, the handler and the target: a list, or `{ after, store, key }`. Messages with other keys pass one that waits.",
+      anyOf: [{ type: "null" }, RETRY_DELAYS, objectSchema("Delays with options.", RETRY_OPTIONS, ["after"])],
+      examples: RETRY_DELAYS.examples,
+    },
     max_attempts: integer(
-      "Attempts after which a transient failure becomes a dead letter. Without `dead_letter`, a queue gets the message back, and a drain fails. An outage, such as a lost connection or HTTP 503, uses no attempts.",
+      "Attempts after which a transient failure becomes a dead letter. Without `dead_letter`, a queue gets the message back, and a drain fails. An outage, such as a lost connection or HTTP 503, uses no attempts. With `retry`, the default is one more than its delays.",
       10,
       1,
       1_000_000,

@@ -123,9 +123,14 @@ export async function checkWithPlugins(
     const checked = check(partial);
 
     // Validation does not look up everything that a route opens, such as the plugin that encrypts a file.
-    const { middlewares, stores } = namesInRoutes(checked.routes.map((route) => route.expansion?.config));
+    const {
+      middlewares,
+      stores,
+      services = [],
+    } = namesInRoutes(checked.routes.map((route) => route.expansion?.config));
     for (const name of middlewares) partial.middleware(name);
     for (const scheme of stores) partial.store(scheme);
+    for (const name of services) partial.service(name);
     return checked;
   });
   return { ...result, registry };
