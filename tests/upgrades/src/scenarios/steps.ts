@@ -102,7 +102,7 @@ function retry(store: "postgres" | "mariadb" | undefined): Scenario {
       files.write("in.jsonl", ids.map((id) => `{"id":${id},"shop":"a"}\n`).join(""));
     },
     async record(installation) {
-      await installation.run(command);
+      await installation.succeed(command);
       await sleep(RETRY_DELAY_MS);
     },
     delivered: outputIds,
