@@ -58,8 +58,8 @@ export type UriConfig = string;
 /** A route in either form, unless `Config` is `unknown` or a plain record, which is validated only at run time. */
 export type RouteArgument<Config> = RouteShape<Config> & WithHandlerTypes;
 
-/** Accepts every value. It gives the parameters of an inline handler their types, which a conditional type cannot. */
-type WithHandlerTypes = Pick<RouteConfig, "handler"> | NonNullable<unknown> | null | undefined;
+/** Accepts every value. It gives the parameters of an inline handler or key their types, which a conditional type cannot. */
+type WithHandlerTypes = Pick<RouteConfig, "handler" | "retry"> | NonNullable<unknown> | null | undefined;
 
 type RouteShape<Config> = "uncheckedRoutes" extends keyof TypeOptions
   ? unknown
