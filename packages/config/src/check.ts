@@ -74,6 +74,8 @@ export interface CheckOptions {
   readonly isolated?: boolean;
   /** The folder that relative paths start from. */
   readonly baseDir?: string;
+  /** See `ExpandOptions.targetsOnly`. */
+  readonly targetsOnly?: boolean | undefined;
 }
 
 /** Checks every enabled route against the installed plugins. Opens nothing. */
@@ -187,7 +189,8 @@ class ConfigurationChecker {
     const unset = unsetVariables(route, configuration, registry, schemas);
     if (unset.length > 0) return invalid(unset);
 
-    const expansion = expandRoute(name, written, registry, { references, baseDir: this.options.baseDir });
+    const { baseDir, targetsOnly } = this.options;
+    const expansion = expandRoute(name, written, registry, { references, baseDir, targetsOnly });
     const { config } = expansion;
     const unexpanded = invalid(expansion.problems.map((problem) => atOption(problem, written)));
     if (!config) return unexpanded;

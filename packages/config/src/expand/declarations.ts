@@ -9,6 +9,12 @@ import { Problems, resolveEndpoint } from "@mqb/core/unstable";
 import { longForm } from "./long-form.ts";
 import type { Endpoint, Scope, Step } from "./tree.ts";
 
+/** The options of an endpoint or a step, with their defaults. */
+export function validConfig({ definition, config }: Endpoint | Step): unknown {
+  const result = definition?.schema["~standard"].validate(config);
+  return !result || result instanceof Promise || result.issues ? undefined : result.value;
+}
+
 /** The capabilities of a source behind its steps. */
 export function capabilitiesOf(source: Endpoint, draining: boolean, scope: Scope): InputCapabilities | undefined {
   const known = { ...scope, drain: draining ? {} : undefined, allowFaultInjection: true, requiredDelivery: undefined };

@@ -28,16 +28,15 @@ import { longForm, writtenPath } from "./long-form.ts";
 import { orderNotices, placeSteps } from "./order.ts";
 import { parseRoute } from "./parse.ts";
 import { flagsOfRoute, replayNotices, restartWarnings, type ResumeKind, withPosition } from "./position.ts";
+import { UNLIMITED_ATTEMPTS, withDefaultStore, withoutSlowStep } from "./retry.ts";
 import { resolveShortNames } from "./short-names.ts";
-import { capabilitiesBeforeStores, withStores } from "./stores.ts";
+import { capabilitiesBeforeStores, storeRequest, withStores } from "./stores.ts";
 import { withLastStep } from "./traits.ts";
 import { LocatedError, located, type RouteTree, type Scope } from "./tree.ts";
 
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
 /** Stands for the code that sends or receives. No plugin has an endpoint of this name. */
 const APPLICATION = { "the application": {} };
-/** The largest `max_attempts`. */
-const UNLIMITED_ATTEMPTS = 1_000_000;
 
 export interface ExpandOptions {
   /** Set for `mqb copy`. Without it, the route has the lifecycle of a service. */
@@ -48,6 +47,8 @@ export interface ExpandOptions {
   readonly baseDir?: string | undefined;
   /** The named endpoints. Each `ref` is replaced by the one that it names. */
   readonly references?: References | undefined;
+  /** The caller opens only the target, so no step of it may become an option of the route. */
+  readonly targetsOnly?: boolean | undefined;
 }
 
 export interface Expansion {
@@ -98,7 +99,7 @@ export function expandRoute(name: string, route: unknown, registry: Registry, op
  */
 export function expandEndpoint(written: unknown, side: Side, registry: Registry, environment?: Environment) {
   const route = side === "input" ? { from: written, to: APPLICATION } : { from: APPLICATION, to: written };
-  const { config, error } = expandRoute("direct", route, registry, { copy: {}, environment });
+  const { config, error } = expandRoute("direct", route, registry, { copy: {}, environment, targetsOnly: true });
   if (!config) throw error;
 
   const [moved] = (config[side === "input" ? "output" : "input"] as { middlewares?: object[] }).middlewares ?? [];
@@ -107,7 +108,8 @@ export function expandEndpoint(written: unknown, side: Side, registry: Registry,
   return config[side] as Record<string, unknown>;
 }
 
-function runStages(route: RawConfig, { copy, environment, baseDir = "." }: ExpandOptions, scope: Scope): Expansion {
+function runStages(route: RawConfig, expandOptions: ExpandOptions, scope: Scope): Expansion {
+  const { copy, environment, baseDir = "." } = expandOptions;
   const { from: _from, steps: _steps, handler: _handler, to: _to, dead_letter: _deadLetter, ...options } = route;
   const routeDefaults = copy?.routeDefaults === true;
   const notices: string[] = [];
@@ -150,7 +152,8 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
   const isDrain = flags.drain ?? (endsByItself || isRefresh);
   const positioned = tree;
   const copyIdOf = copy && (() => copyId(positioned, written, baseDir, scope));
-  tree = withStores(tree, { isDrain, deletes: described?.deletes === true, copyId: copyIdOf }, scope);
+  const lifecycle = { isDrain, deletes: described?.deletes === true, copyId: copyIdOf };
+  tree = withStores(tree, lifecycle, scope);
 
   const input = capabilitiesOf(tree.source, isDrain, scope);
   const origin = capabilitiesBeforeStores(tree.source, isDrain, scope) ?? input;
@@ -168,16 +171,16 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
     exit_on_empty: options["schedule"] == null ? draining : undefined,
     drain_end: routeDefaults ? "empty" : "backlog",
   };
-  const parts = {
-    input: longForm(tree.source),
-    handler: tree.handler,
-    output: longForm(tree.target),
-    dead_letter: tree.deadLetter && longForm(tree.deadLetter),
-  };
-  const settings = [parts, defaults, options].flatMap((part) => Object.entries(part));
-  const marked = Object.fromEntries(settings.filter(([, value]) => value != null));
+
+  const retry =
+    options["retry"] == null
+      ? withoutSlowStep(tree, routeOf(tree, defaults, options), keepsSlowStep(expandOptions, origin, draining), scope)
+      : withDefaultStore(tree, options["retry"], storeRequest(tree.source, origin, lifecycle, scope));
+  tree = retry.tree;
+
+  const marked = routeOf(tree, defaults, options, retry.options);
   const config = resolveMarks(marked, scope.registry);
-  notices.push(...replayNotices(tree, config, flags, scope));
+  notices.push(...retry.notices, ...replayNotices(tree, config, flags, scope));
 
   return {
     config,
@@ -187,8 +190,30 @@ function runStages(route: RawConfig, { copy, environment, baseDir = "." }: Expan
     source: described,
     resume,
     identity: () => copyId(tree, written, baseDir, scope),
-    writtenPath: (path) => writtenPath(tree, path),
+    writtenPath: (path) => retry.writtenPath(path) ?? writtenPath(tree, path),
   };
+}
+
+/** The sender to a listener may wait for the result, and a copy that ends has no other way to outlast a long outage. */
+function keepsSlowStep(
+  { copy, targetsOnly }: ExpandOptions,
+  input: InputCapabilities | undefined,
+  draining: boolean,
+): boolean {
+  if (targetsOnly || input?.listener) return true;
+  return copy !== undefined && (draining || copy.routeDefaults === true);
+}
+
+/** The long form of a route. Of the options that are set, the last one wins. */
+function routeOf({ source, handler, target, deadLetter }: RouteTree, ...options: RawConfig[]): Record<string, unknown> {
+  const parts = {
+    input: longForm(source),
+    handler,
+    output: longForm(target),
+    dead_letter: deadLetter && longForm(deadLetter),
+  };
+  const settings = [parts, ...options].flatMap((part) => Object.entries(part));
+  return Object.fromEntries(settings.filter(([, value]) => value != null));
 }
 
 /**

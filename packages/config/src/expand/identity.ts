@@ -9,7 +9,7 @@ import { isMap, isSecretName, type JsonSchema, jsonSchemaOf } from "@mqb/core/pl
 import { copyPositionName } from "@mqb/sdk/unstable";
 import { exactJson } from "../exact.ts";
 import { redactUnambiguous } from "../redact/uri.ts";
-import { effectsOf } from "./declarations.ts";
+import { effectsOf, validConfig } from "./declarations.ts";
 import { replaceAt } from "./long-form.ts";
 import { type Endpoint, type RouteTree, type Scope, type Step, stepsOf } from "./tree.ts";
 
@@ -51,12 +51,6 @@ function selectionOf(steps: readonly Step[], baseDir: string, scope: Scope): str
     return canonicalJson([scope.registry.middleware(step.name)?.name, declared ?? writtenOptions(step, baseDir)]);
   });
   return selections.sort();
-}
-
-/** Returns `undefined` for an invalid configuration, which validation reports later. */
-function validConfig({ definition, config }: Endpoint | Step): unknown {
-  const result = definition?.schema["~standard"].validate(config);
-  return !result || result instanceof Promise || result.issues ? undefined : result.value;
 }
 
 /** Any option of a plugin without the hook may select other data, and two jobs that share a position would lose messages. */

@@ -20,10 +20,8 @@ export interface Lifecycle {
 }
 
 /** Calls `withStore` of the source's steps. */
-export function withStores(tree: RouteTree, { isDrain, deletes, copyId }: Lifecycle, scope: Scope): RouteTree {
+export function withStores(tree: RouteTree, lifecycle: Lifecycle, scope: Scope): RouteTree {
   const { source } = tree;
-  const { route, registry } = scope;
-  const isInFolder = !copyId && !deletes && optionsOf(source)["checkpoint_store"] === routeCheckpoint(route);
 
   const steps: Step[] = [];
   for (const step of source.steps) {
@@ -33,17 +31,31 @@ export function withStores(tree: RouteTree, { isDrain, deletes, copyId }: Lifecy
       continue;
     }
 
-    // An invalid source fails validation anyway, which must not also ask for a store.
-    const input = capabilitiesOf({ ...source, steps }, isDrain, scope);
-    const request: StoreRequest = {
-      isTemporary: !input || ((copyId !== undefined || isDrain) && !continuesInNextRun(input)),
-      folder: isInFolder && input?.advances ? routeFolder(route) : undefined,
-      copyId: copyId?.(),
-      service: registry.service,
-    };
+    const input = capabilitiesOf({ ...source, steps }, lifecycle.isDrain, scope);
+    const request = storeRequest(source, input, lifecycle, scope);
     steps.push({ ...step, config: located(step.configPath, () => withStore(step.config, request)) });
   }
   return { ...tree, source: { ...source, steps } };
+}
+
+/**
+ * Says where the rows of a route can be kept.
+ * @param input The capabilities of `source` below the rows.
+ */
+export function storeRequest(
+  source: Endpoint,
+  input: InputCapabilities | undefined,
+  { isDrain, deletes, copyId }: Lifecycle,
+  { route, registry }: Scope,
+): StoreRequest {
+  const isInFolder = !copyId && !deletes && optionsOf(source)["checkpoint_store"] === routeCheckpoint(route);
+  return {
+    // An invalid source fails validation anyway, which must not also ask for a store.
+    isTemporary: !input || ((copyId !== undefined || isDrain) && !continuesInNextRun(input)),
+    folder: isInFolder && input?.advances ? routeFolder(route) : undefined,
+    copyId: copyId?.(),
+    service: registry.service,
+  };
 }
 
 /**

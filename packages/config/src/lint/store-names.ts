@@ -29,20 +29,25 @@ export function collidingTables(routes: readonly LintContext[], registry: Regist
   });
 }
 
-/** Rejects routes whose steps name the same table for their rows, because each would send the rows of both. */
+/** Rejects steps that name the same table for their rows, because each would send the rows of both. */
 export function sharedRowTables(routes: readonly LintContext[], { service }: Registry): RouteProblem[] {
-  const owners = new Map<string, string>();
+  const owners = new Map<string, { readonly route: string; readonly step: string }>();
 
   return routes.flatMap(({ name: route, plan }) =>
     plan.input.middlewares.flatMap(({ name: step, path, config, definition }) => {
       const url = definition.commands?.storeUrl?.(config, { route, service });
       if (url === undefined) return [];
 
-      const owner = owners.get(url) ?? route;
-      owners.set(url, owner);
+      const owner = owners.get(url);
+      if (!owner) owners.set(url, { route, step });
       // `collidingTables` reports the names that give the same default table.
-      if (tableNameOf(owner) === tableNameOf(route)) return [];
-      const message = `routes "${owner}" and "${route}" would share the rows of "${step}", because their stores name the same table`;
+      if (!owner || (owner.step === step && tableNameOf(owner.route) === tableNameOf(route))) return [];
+
+      const sharers =
+        owner.route === route
+          ? `"${owner.step}" and "${step}" would share their rows`
+          : `routes "${owner.route}" and "${route}" would share the rows of "${step}"`;
+      const message = `${sharers}, because their stores name the same table`;
       return [{ route, problem: problem("error", "MQB_LINT_STORE_NAME", path, message, "name a table for each") }];
     }),
   );

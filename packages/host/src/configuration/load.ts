@@ -49,6 +49,8 @@ export interface LoadOptions {
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** Sets `exit_on_empty` on every route. */
   readonly drain?: boolean | undefined;
+  /** The caller opens only the targets of the routes. */
+  readonly targetsOnly?: boolean | undefined;
 }
 
 /**
@@ -93,7 +95,8 @@ async function readAndCheck(
   for (const { location } of found) context.protectedPaths.addModules(location);
   const checked = await checkWithPlugins(resolved, found, (installed) => {
     const registry = options.document === undefined ? installed : withoutFileParams(installed);
-    const check = () => checkConfiguration(resolved, registry, ROUTE_DEFAULTS, { isolated, baseDir: context.cwd });
+    const checkOptions = { isolated, baseDir: context.cwd, targetsOnly: options.targetsOnly };
+    const check = () => checkConfiguration(resolved, registry, ROUTE_DEFAULTS, checkOptions);
     return isolated ? withoutEnvironment(check) : check();
   });
 
@@ -123,14 +126,9 @@ export async function checkWithPlugins(
     const checked = check(partial);
 
     // Validation does not look up everything that a route opens, such as the plugin that encrypts a file.
-    const {
-      middlewares,
-      stores,
-      services = [],
-    } = namesInRoutes(checked.routes.map((route) => route.expansion?.config));
+    const { middlewares, stores } = namesInRoutes(checked.routes.map((route) => route.expansion?.config));
     for (const name of middlewares) partial.middleware(name);
     for (const scheme of stores) partial.store(scheme);
-    for (const name of services) partial.service(name);
     return checked;
   });
   return { ...result, registry };

@@ -39,7 +39,8 @@ export const publish = defineOperation({
     // The input is never opened. A route is the unit that is validated and whose secrets are learned.
     const unused = { memory: { topic: `${name}.unused` } };
     const route = "uri" in publisher ? { from: unused, to: publisher } : { input: unused, output: publisher };
-    const loaded = await loadRunnable(context, { document: JSON.stringify({ routes: { [name]: route } }) });
+    const document = JSON.stringify({ routes: { [name]: route } });
+    const loaded = await loadRunnable(context, { document, targetsOnly: true });
     const plan = loaded.routes[0]?.plan;
     if (!plan || errorsOf(loaded).length > 0) throw invalidConfiguration(loaded.name, errorsOf(loaded));
 

@@ -46,7 +46,7 @@ export async function loadOnDemand<T>(
   const registry = await loadRegistry(found, ...names);
   const missing: UsedNames[] = [];
   const recording =
-    <Component>(kind: Kind | "services", find: (name: string) => Component | undefined) =>
+    <Component>(kind: Kind, find: (name: string) => Component | undefined) =>
     (name: string): Component | undefined => {
       const component = find(name);
       if (!component) missing.push({ [kind]: [name] });
@@ -59,7 +59,11 @@ export async function loadOnDemand<T>(
     middleware: recording("middlewares", registry.middleware),
     scheme: recording("schemes", registry.scheme),
     store: recording("stores", registry.store),
-    service: recording("services", registry.service) as Registry["service"],
+    service: (name) => {
+      const service = registry.service(name);
+      if (!service) missing.push({ services: [name] });
+      return service;
+    },
   });
 
   const all = [...names, ...missing];
