@@ -28,6 +28,7 @@ export const check = defineCommand<{ readonly strict?: true }>({
       ...problems.map(({ level, code, text, excerpt }) => {
         return `${output.paint(level, `${level}[${code}]`)} ${text}\n${excerpt && `${excerpt}\n`}`;
       }),
+      ...routes.flatMap(({ name, retry }) => (retry ? [`retry of route ${name}`, ...indent(retry), ""] : [])),
       `${source}: ${counts.join(", ") || "no problems"}; ${plural(routes.length, "route")}${disabled > 0 ? `, ${disabled} disabled` : ""}`,
     ]);
     return code;
@@ -138,6 +139,7 @@ function renderExplanation({ name, problems, explanation }: ExplainedRoute): str
     ...section("Guarantee", [`${guarantee.level}${required}: ${guarantee.reason}.`]),
     ...section("Order", explanation.order),
     ...section("Failures", explanation.failures),
+    ...(explanation.retry ? section("Retry", explanation.retry) : []),
     ...section("What can be duplicated", explanation.duplicated),
     ...section("What can be lost", explanation.lost),
     ...(explanation.schedule ? section("Schedule", explanation.schedule) : []),

@@ -2,6 +2,7 @@ import { describeGuarantee } from "@mqb/core";
 import * as z from "zod";
 import { load } from "../configuration/load.ts";
 import { defineOperation } from "../operation.ts";
+import { explainRetry } from "./explain-retry.ts";
 import { documentInput, problemSchema, toProblems } from "./problems.ts";
 
 export const check = defineOperation({
@@ -25,12 +26,13 @@ export const check = defineOperation({
         ok: z.boolean(),
         guarantee: z.string().optional(),
         guarantee_reason: z.string().optional(),
+        retry: z.array(z.string()).optional().describe("For a route with retry: its attempts, its store and its key"),
       }),
     ),
     problems: z.array(problemSchema),
   }),
   async run(input, context) {
-    const { name: source, folder, configuration, routes, problems } = await load(context, input);
+    const { name: source, folder, configuration, routes, problems, registry } = await load(context, input);
     const count = (level: string): number => problems.filter((problem) => problem.level === level).length;
     return {
       source,
@@ -44,7 +46,13 @@ export const check = defineOperation({
           guarantee: plan.guarantee.level,
           guarantee_reason: describeGuarantee(plan.guarantee),
         };
-        return { name, enabled, ok: !enabled || plan !== undefined, ...guarantee };
+        return {
+          name,
+          enabled,
+          ok: !enabled || plan !== undefined,
+          ...guarantee,
+          retry: plan && explainRetry(plan, registry),
+        };
       }),
       problems: toProblems(problems, folder, context),
     };

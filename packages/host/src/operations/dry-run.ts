@@ -1,5 +1,5 @@
 import { type ConfiguredRoute, type Redactor, shownPath, withShownPaths } from "@mqb/config";
-import { type AccountingSnapshot, createBridge, type Registered, type Registry } from "@mqb/core";
+import { type AccountingSnapshot, createBridge, type Registered, type Registry, type RouteStatus } from "@mqb/core";
 import {
   type Consumer,
   describeError,
@@ -8,16 +8,19 @@ import {
   type MessageBatch,
   type Publisher,
   silentLogger,
+  sleep,
+  systemClock,
 } from "@mqb/core/plugin";
 import { wrapConsumer } from "@mqb/sdk";
 import * as z from "zod";
-import { asDrain, type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
+import { type LoadedConfiguration, loadRunnable } from "../configuration/load.ts";
 import { defineOperation, type OperationContext, verbatim } from "../operation.ts";
 import { messageSchema, toData } from "./messages.ts";
 import { totalsStepOf, wrapStoringSteps } from "./storing-steps.ts";
-import { runTrial } from "./trial-run.ts";
+import { asTrial, runTrial } from "./trial-run.ts";
 
 const IDLE_MS = 1000;
+const POLL_MS = 2;
 
 const writesSchema = z.array(z.object({ sink: z.string(), type: z.string(), message: messageSchema }));
 
@@ -65,7 +68,7 @@ async function traceRoute(
     if (hasTotals) tracer.isFull = true;
     else void route.stop({ graceMs: IDLE_MS });
   };
-  const tracer: Tracer = new Tracer(limit, () => route.status().accounting, onLimit, redactor);
+  const tracer: Tracer = new Tracer(limit, () => route.status(), onLimit, redactor);
   const onLog = (message: string): void => tracer.logged(withShownPaths(message, expansion));
   const bridge = createBridge({
     ...bridgeOptions,
@@ -77,7 +80,7 @@ async function traceRoute(
   });
   // With one message in flight, every event can be attributed to it.
   const serial = { batch_size: 1, concurrency: 1, commit_concurrency_limit: 1 };
-  const route: ReturnType<typeof bridge.route> = bridge.route<unknown>(name, { ...asDrain(config), ...serial });
+  const route: ReturnType<typeof bridge.route> = bridge.route<unknown>(name, { ...asTrial(config, plan), ...serial });
   const { outcome, error } = await runTrial(route, signal);
 
   const messages = tracer.finish();
@@ -113,6 +116,8 @@ function withTracedTotals(registry: Registry, tracer: Tracer): Registry {
 interface DryRunObserver {
   /** The source must end instead of reading another message. */
   readonly isFull: boolean;
+  /** Resolves when the source may read the next message. */
+  ready(signal: AbortSignal): Promise<void>;
   /** Called with the messages of the source, before any middleware. */
   read(batch: MessageBatch): void;
   /** Called instead of the sink at `path`. */
@@ -161,6 +166,7 @@ function intercept({ name, definition }: Registered<EndpointDefinition>, observe
 function observed(inner: Consumer, observer: DryRunObserver | undefined): Consumer {
   return wrapConsumer(inner, {
     async receive(max, signal) {
+      await observer?.ready(signal);
       if (observer?.isFull) throw endOfInput();
       const delivery = await inner.receive(max, signal);
       observer?.read(delivery.batch);
@@ -191,16 +197,27 @@ class Tracer implements DryRunObserver {
   private hasReachedTotals = false;
   private isWritingRows = false;
   private readonly limit: number;
-  private readonly counts: () => AccountingSnapshot;
+  private readonly status: () => RouteStatus;
   private readonly onLimit: () => void;
   private readonly redactor: Redactor;
   private current: { readonly trace: Trace; readonly countsBefore: AccountingSnapshot } | undefined;
 
-  constructor(limit: number, counts: () => AccountingSnapshot, onLimit: () => void, redactor: Redactor) {
+  constructor(limit: number, status: () => RouteStatus, onLimit: () => void, redactor: Redactor) {
     this.limit = limit;
-    this.counts = counts;
+    this.status = status;
     this.onLimit = onLimit;
     this.redactor = redactor;
+  }
+
+  /** The next message would pass one that waits for `retry`, and get its outcome. */
+  async ready(signal: AbortSignal): Promise<void> {
+    // A step may hold the message after its retries, until it has further ones.
+    let deadline = 0;
+    do {
+      const { waiting, accounting } = this.status();
+      if (waiting?.messages) deadline = systemClock.monotonic() + IDLE_MS;
+      if (accounting.inFlight === 0 || systemClock.monotonic() >= deadline) return;
+    } while (await sleep(systemClock, POLL_MS, signal));
   }
 
   read(batch: MessageBatch): void {
@@ -208,7 +225,7 @@ class Tracer implements DryRunObserver {
     if (batch.length === 0) return;
     if (this.traces.length < this.limit) {
       const trace = { before: toData(batch.at(0), this.redactor), after: [], outcome: "" };
-      this.current = { trace, countsBefore: this.counts() };
+      this.current = { trace, countsBefore: this.status().accounting };
       this.traces.push(trace);
     }
     if (this.traces.length >= this.limit) this.onLimit();
@@ -239,7 +256,7 @@ class Tracer implements DryRunObserver {
   finish(): Trace[] {
     if (this.current) {
       const { trace, countsBefore } = this.current;
-      const counts = this.counts();
+      const counts = this.status().accounting;
       const outcome = OUTCOMES.find((key) => counts[key] > countsBefore[key]);
       const fallback = trace.after.length > 0 ? "delivered" : "pending";
       trace.outcome = outcome === "deadLettered" ? "dead-lettered" : (outcome ?? fallback);

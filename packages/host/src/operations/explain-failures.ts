@@ -2,6 +2,7 @@
 
 import type { ResolvedEndpoint, RoutePlan } from "@mqb/core";
 import { letterFilePath } from "@mqb/core/unstable";
+import { MAX_MEMORY_DELAY_MS } from "@mqb/sdk/unstable";
 import { totalsStepOf } from "./storing-steps.ts";
 
 /** Says what becomes of an invalid message, of one that fails transiently, and of one during an outage. */
@@ -71,6 +72,7 @@ function withRetries(plan: RoutePlan): string[] {
   if (isLimited && afterNack !== "lost") {
     const reaction = givesUp ? "exits with an error at the next" : "gives up on only one a minute";
     failures.push(`After 100 such messages in a row, mqb assumes that the target is broken, and ${reaction}.`);
+    if (givesUp) failures.push("It also exits with an error if the source ends after more than three in a row.");
   }
 
   failures.push(
@@ -82,18 +84,28 @@ function withRetries(plan: RoutePlan): string[] {
 }
 
 /** What becomes of a message after its last attempt, or `undefined` if the route keeps retrying it. */
-function afterAttempts(plan: RoutePlan): string | undefined {
+export function afterAttempts(plan: RoutePlan): string | undefined {
   const { delivery } = plan;
   if (delivery.hasDeadLetter) return "it becomes a dead letter";
+  if (staysStored(plan)) return undefined;
   if (delivery.afterLastAttempt === "drop") return `it becomes a dead letter in ${letterFilePath(plan.name)}`;
   if (delivery.givesUp) return "the route fails, and the message is not acknowledged";
   if (delivery.afterLastAttempt === "nack") return "it is nacked, and the source delivers it again";
   return mayBeQueue(plan) ? "it is nacked if the source is a queue, and otherwise retried" : undefined;
 }
 
+/** Without `dead_letter`, a message is stored again after its last attempt if the next delay is long. */
+function staysStored({ retry, delivery }: RoutePlan): boolean {
+  if (retry?.store === undefined) return false;
+
+  const next = Math.min(delivery.maxAttempts, retry.delaysMs.length) - 1;
+  return retry.delaysMs.slice(next).every((ms) => ms > MAX_MEMORY_DELAY_MS);
+}
+
 /** Some sources learn only after connecting whether they read a queue or a log, as RabbitMQ's does. */
 function mayBeQueue(plan: RoutePlan): boolean {
-  if (totalsStepOf(plan)) return false;
+  // With `retry`, a queue gets a message back only after an explicit `max_attempts`, and never from a store.
+  if (totalsStepOf(plan) || plan.retry?.hasDefaultAttempts || plan.retry?.store !== undefined) return false;
 
   const { input, order } = plan;
   const { listener, positions } = input.input;

@@ -2,6 +2,7 @@ import { type ConfiguredRoute, shownPath, stepRouteOf, toDocument } from "@mqb/c
 import {
   describeGuarantee,
   formatPath,
+  type Registry,
   type ResolvedEndpoint,
   type ResolvedMiddleware,
   type RoutePlan,
@@ -13,6 +14,7 @@ import { hostErrors } from "../errors.ts";
 import { defineOperation, type OperationContext, verbatim } from "../operation.ts";
 import { DEFAULT_SHUTDOWN_MS } from "../supervisor/shutdown.ts";
 import { explainFailures, explainLosses } from "./explain-failures.ts";
+import { explainRetry } from "./explain-retry.ts";
 import { explainScaling } from "./explain-scaling.ts";
 import { explainSchedule } from "./explain-schedule.ts";
 import { documentInput, problemSchema, routesInput, toProblems } from "./problems.ts";
@@ -36,6 +38,7 @@ const explanationSchema = z.object({
   guarantee: z.object({ level: z.string(), reason: z.string(), required: z.string().nullable() }),
   order: sentences,
   failures: sentences,
+  retry: sentences.optional().describe("For a route with retry: its attempts, its store and its key"),
   duplicated: sentences,
   lost: sentences,
   schedule: sentences.optional(),
@@ -76,7 +79,7 @@ export const explain = defineOperation({
         name: route.name,
         ok: route.plan !== undefined,
         problems: toProblems(errorsOf(route), loaded.folder, context),
-        ...(route.plan && { explanation: explainPlan(route.plan, route, context) }),
+        ...(route.plan && { explanation: explainPlan(route.plan, route, loaded.registry, context) }),
       })),
     };
   },
@@ -89,9 +92,9 @@ export const routeExplain = defineOperation({
   input: z.strictObject({ name: z.string().describe("The route's name") }),
   output: explanationSchema,
   async run({ name }, context) {
-    const { route, configured } = context.supervisor.get(name);
+    const { route, configured, registry } = context.supervisor.get(name);
     if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
-    return explainPlan(route.plan, configured, context);
+    return explainPlan(route.plan, configured, registry, context);
   },
 });
 
@@ -114,6 +117,7 @@ function longForm(
 function explainPlan(
   plan: RoutePlan,
   { expansion }: ConfiguredRoute,
+  registry: Registry,
   { clock, bridgeOptions }: OperationContext,
 ): z.input<typeof explanationSchema> {
   const { options, guarantee } = plan;
@@ -134,10 +138,11 @@ function explainPlan(
     scaling: explainScaling(plan),
     order: ordering(plan),
     failures: explainFailures(plan),
+    retry: explainRetry(plan, registry),
     duplicated: duplicates(plan),
     lost: explainLosses(plan),
     schedule: explainSchedule(plan, clock.now()),
-    drain: [drain(plan)],
+    drain: [drain(plan), ...drainWithRetry(plan)],
     stop: stop(plan, bridgeOptions.graceMs ?? DEFAULT_SHUTDOWN_MS),
     reconnect: reconnect(plan),
   };
@@ -210,19 +215,39 @@ function ordering(plan: RoutePlan): string[] {
   return result;
 }
 
-function duplicates({ output, guarantee, delivery, deadLetter }: RoutePlan): string[] {
+function duplicates(plan: RoutePlan): string[] {
+  const { output, guarantee, delivery, deadLetter } = plan;
   if (guarantee.level === "effectively_once") {
     const result = ["Nothing in the target."];
     if (deadLetter || output.middlewares.some(({ definition }) => definition.deadLetters))
       result.push("Dead letters, if a message is delivered again and fails again.");
-    return result;
+    return [...result, ...repeatsOfStore(plan)];
   }
 
   const result: string[] = [];
   if (delivery.afterNack !== "lost")
     result.push("Messages that were written but not yet acknowledged when the process or a connection fails.");
   if (!output.output.idempotent) result.push("Messages that are written again because the target's response was lost.");
+  result.push(...repeatsOfStore(plan));
   return result.length > 0 ? result : ["Nothing: the source delivers each message only once."];
+}
+
+function repeatsOfStore({ retry, handler, guarantee }: RoutePlan): string[] {
+  if (retry?.store === undefined) return [];
+
+  const repeats = handler
+    ? ["Calls of the handler: a stored message passes it again, even if only its write failed."]
+    : [];
+  if (guarantee.level !== "effectively_once")
+    repeats.push("Stored messages that were written but not yet removed from the store when the process fails.");
+  return repeats;
+}
+
+function drainWithRetry({ retry }: RoutePlan): string[] {
+  if (!retry) return [];
+  return retry.store === undefined
+    ? ["A drain first waits for the attempts of its failing messages."]
+    : ["A drain tries the stored messages that are due, leaves the others for a later run, and exits with 0."];
 }
 
 function drain({ options, input }: RoutePlan): string {
@@ -235,7 +260,7 @@ function drain({ options, input }: RoutePlan): string {
     : `The route runs until you stop it. With --drain, it ends when ${condition}.`;
 }
 
-function stop({ delivery }: RoutePlan, timeoutMs: number): string[] {
+function stop({ delivery, retry }: RoutePlan, timeoutMs: number): string[] {
   let outcome = "are not acknowledged, and will be delivered again";
   if (delivery.afterNack === "returned") outcome = "fail, and their senders must retry";
   else if (delivery.losesAtStop) outcome = "become dead letters";
@@ -243,6 +268,7 @@ function stop({ delivery }: RoutePlan, timeoutMs: number): string[] {
   return [
     `At SIGTERM or Ctrl-C, the route stops reading, and messages in flight get ${timeoutMs / 1000} s to finish.`,
     `Unfinished messages ${outcome}.`,
+    ...(retry?.store === undefined ? [] : ["Stored messages stay in the store, and keep their due times."]),
   ];
 }
 

@@ -4,7 +4,6 @@ import { describeError, fromLetterRecord, replied, silentLogger } from "@mqb/cor
 import { writesLetterRecords } from "@mqb/core/unstable";
 import * as z from "zod";
 import {
-  asDrain,
   errorsOf,
   invalidConfiguration,
   type LoadedConfiguration,
@@ -13,7 +12,7 @@ import {
 } from "../../configuration/load.ts";
 import { hostErrors } from "../../errors.ts";
 import { defineOperation, type OperationContext } from "../../operation.ts";
-import { runTrial } from "../trial-run.ts";
+import { asTrial, runTrial } from "../trial-run.ts";
 import { differences, messageOf, parseCases, type TestCase, type Written } from "./cases.ts";
 import { type TestDouble, testRegistry } from "./registry.ts";
 
@@ -91,7 +90,7 @@ async function runCase(
   const bridge = createBridge({ ...bridgeOptions, registry, endpoints: loaded.endpoints, log: silentLogger });
   // Middlewares that persist state without a state store check this flag.
   bridge.local("mqb:test", () => true);
-  const route = bridge.route<unknown>(name, { ...asDrain(config), concurrency: 1 }, { letterFile: false });
+  const route = bridge.route<unknown>(name, { ...asTrial(config, plan), concurrency: 1 }, { letterFile: false });
   const { outcome, error, drops } = await runTrial(route, signal);
   signal.throwIfAborted();
   if (outcome === "failed") failures.push(`the route failed: ${describeError(error)}`);
