@@ -14,6 +14,8 @@ export interface Measurements {
   readonly deadLetters?: ReadonlyMap<string, number | undefined>;
   /** Monotonic time in milliseconds. */
   readonly now: number;
+  /** Unix time in milliseconds. Default: the system's. */
+  readonly unixNow?: number;
 }
 
 const ROLES: readonly RouteRole[] = ["leader", "standby", "paused"];
@@ -34,7 +36,8 @@ const OUTCOMES = [
  * Returns every metric, also those without samples, in a fixed order. The first three are those of mq-bridge. Labels never
  * depend on message content.
  */
-export function familiesOf({ version, routes, sides, retries, deadLetters, now }: Measurements): Family[] {
+export function familiesOf(measurements: Measurements): Family[] {
+  const { version, routes, sides, retries, deadLetters, now, unixNow = Date.now() } = measurements;
   const inputs = sides.filter(({ endpoint }) => endpoint === "input");
   const families: Family[] = [];
   const family = (name: string, type: Family["type"], help: string, samples: readonly Sample[]): void => {
@@ -96,17 +99,7 @@ export function familiesOf({ version, routes, sides, retries, deadLetters, now }
     "Messages received from the source",
     perRoute(routes, (one) => one.accounting.received),
   );
-  family(
-    "mqb_route_messages_total",
-    "counter",
-    "Received messages by outcome",
-    routes.flatMap((one) =>
-      OUTCOMES.map(([outcome, ...keys]) => ({
-        labels: { route: one.name, outcome },
-        value: keys.reduce((sum, key) => sum + one.accounting[key], 0),
-      })),
-    ),
-  );
+  family("mqb_route_messages_total", "counter", "Received messages by outcome", routes.flatMap(outcomes));
   family(
     "mqb_route_drops_total",
     "counter",
@@ -126,6 +119,21 @@ export function familiesOf({ version, routes, sides, retries, deadLetters, now }
     "counter",
     "Messages retried by the route or by a retry middleware",
     perRoute(routes, (route) => (route.retries ?? 0) + retries(route.name)),
+  );
+  family(
+    "mqb_route_waiting_messages",
+    "gauge",
+    "Messages that wait for an attempt of retry, or behind one that does; the stored ones for all replicas together",
+    perRoute(routes, (one) => waitingOf(one)?.messages),
+  );
+  family(
+    "mqb_route_oldest_waiting_age_seconds",
+    "gauge",
+    "How long the oldest of the waiting messages has waited; 0 if there is none",
+    perRoute(routes, (one) => {
+      const waiting = waitingOf(one);
+      return waiting && Math.max(0, unixNow - (waiting.since ?? unixNow)) / 1000;
+    }),
   );
   family(
     "mqb_route_in_flight_messages",
@@ -282,6 +290,23 @@ function perRoute(routes: readonly RouteStatus[], of: (route: RouteStatus) => nu
     const value = of(route);
     return value === undefined ? [] : [{ labels: { route: route.name }, value }];
   });
+}
+
+function outcomes({ name: route, accounting, waiting }: RouteStatus): Sample[] {
+  const samples: Sample[] = OUTCOMES.map(([outcome, ...keys]) => ({
+    labels: { route, outcome },
+    value: keys.reduce((sum, key) => sum + accounting[key], 0),
+  }));
+
+  // Only a route with `retry` has this outcome. It starts at 0, so that `increase` sees the first message.
+  const postponed = accounting.postponed ?? (waiting && 0);
+  if (postponed !== undefined) samples.push({ labels: { route, outcome: "postponed" }, value: postponed });
+  return samples;
+}
+
+/** A route that is not connected cannot see its store, and must not claim that nothing waits there. */
+function waitingOf({ state, waiting }: RouteStatus): RouteStatus["waiting"] {
+  return state === "running" ? waiting : undefined;
 }
 
 function pending({ name, lag, output }: RouteStatus): Sample[] {

@@ -26,6 +26,7 @@ async function runRoute(registry: Parameters<typeof registerMetrics>[1], output:
     input: { source: {} },
     output,
     on_error: "drop",
+    retry: ["1s"],
     handler(message) {
       if (message.text() === "message 1") throw Object.assign(new Error("invalid"), { retryable: false });
       return message;

@@ -6,7 +6,7 @@ import { Argument, Option } from "commander";
 import { defineCommand, integerOption, JSON_OPTION, type Runtime } from "../command.ts";
 import { cliErrors } from "../errors.ts";
 import { columns, formatDuration, oneLine, plural, terminalWidth, wrap } from "../format.ts";
-import { CLEAR_SCREEN, describeRuns, describeStored, parseInterval } from "./status.ts";
+import { CLEAR_SCREEN, describeRuns, describeStored, describeWaiting, parseInterval } from "./status.ts";
 
 type RouteStatus = OutputOf<typeof operations.routesList>[number];
 type TappedMessage = OutputOf<typeof operations.routeTap>["messages"][number];
@@ -49,7 +49,7 @@ export const top = defineCommand<{ readonly interval?: number; readonly once?: t
   name: "top",
   summary: "Watch throughput, lag and errors",
   description:
-    "It shows every `mqb run` of this user on this machine. On a terminal it refreshes until Ctrl-C; otherwise it prints once, after measuring for one interval. LAG is in messages or bytes, AGE is that of the oldest undelivered message, and DEAD counts the dead letters that wait for a replay. Columns that do not fit the terminal, or else COLUMNS (default: 80), are omitted.",
+    "It shows every `mqb run` of this user on this machine. On a terminal it refreshes until Ctrl-C; otherwise it prints once, after measuring for one interval. LAG is in messages or bytes, AGE is that of the oldest undelivered message, and DEAD counts the dead letters that wait for a replay. Messages that wait for a retry are counted below the table. Columns that do not fit the terminal, or else COLUMNS (default: 80), are omitted.",
   options: [
     new Option("--interval <secs>", "the time between measurements (default: 1)").argParser(parseInterval),
     new Option("--once", "print once, even on a terminal"),
@@ -218,9 +218,11 @@ function formatBytes(bytes: number): string {
   return `${Number((bytes / 1000 ** power).toFixed(1))}${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
-function notesOf({ schedule, stored, error, failure, input }: RouteStatus, now: number): string[] {
+function notesOf({ schedule, stored, waiting, error, failure, input }: RouteStatus, now: number): string[] {
   const notes = schedule ? [describeRuns(schedule)] : [];
   if (stored) notes.push(describeStored(stored));
+  const retried = describeWaiting(waiting, now);
+  if (retried) notes.push(retried);
   for (const { name, copied_rows: copied, estimated_rows: estimate } of input?.tables ?? [])
     if (copied !== undefined) notes.push(`copying ${name}: ${copied}${estimate ? ` of about ${estimate}` : ""} rows`);
   if (!failure) return error === undefined ? notes : [...notes, error];

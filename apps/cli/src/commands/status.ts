@@ -39,9 +39,9 @@ export function statusTable(instances: readonly InstanceRecord[], now: number): 
   if (instances.length === 0) return "No running mq-bridge instances.\n";
   const table = columns([HEADER, ...instances.flatMap((instance) => rowsOf(instance, now))]);
   const notes = instances.flatMap(({ pid, routes }) =>
-    routes.flatMap(({ label, schedule, stored }) =>
-      [schedule && describeRuns(schedule), stored && describeStored(stored)].flatMap((note) =>
-        note ? `${label} [${pid}]: ${note}` : [],
+    routes.flatMap(({ label, schedule, stored, waiting }) =>
+      [schedule && describeRuns(schedule), stored && describeStored(stored), describeWaiting(waiting, now)].flatMap(
+        (note) => (note ? `${label} [${pid}]: ${note}` : []),
       ),
     ),
   );
@@ -68,6 +68,15 @@ interface Stored {
 export function describeStored({ unsent_rows: rows, read_until_ms: readUntil }: Stored): string {
   const unsent = plural(rows, "unsent row");
   return typeof readUntil === "number" ? `${unsent}, source read up to ${time(readUntil)}` : unsent;
+}
+
+/** The messages that wait for a retry, unless there are none. */
+export function describeWaiting(waiting: InstanceRecord["routes"][number]["waiting"], now: number): string | undefined {
+  if (!waiting?.messages) return undefined;
+
+  const { messages, since_ms: since } = waiting;
+  const count = `${plural(messages, "message")} waiting for a retry`;
+  return since === undefined ? count : `${count}, the oldest for ${formatDuration(now - since)}`;
 }
 
 function time(ms: number): string {

@@ -63,6 +63,7 @@ export function Overview({ route, history }: { route: Route; history: readonly S
                 ),
                 ["Order", data.order.join(" ")],
                 ["Failures", data.failures.join(" ")],
+                ...(data.retry ? [["Retry", data.retry.join(" ")] as const] : []),
                 ["Duplicates", data.duplicated.join(" ")],
                 ["Scaling", data.scaling.text],
                 ["Role", route.finished ? "None: the route has ended." : ROLES[route.role]],

@@ -2,7 +2,7 @@ import { call, type Route } from "../api.ts";
 import { ActionButton } from "../components/access.tsx";
 import { FailureNotice } from "../components/failure.tsx";
 import { ErrorNotice, HealthBadge } from "../components/feedback.tsx";
-import { formatTime, plural } from "../format.ts";
+import { formatDuration, formatTime, plural } from "../format.ts";
 import { linkTo, useAction } from "../hooks.ts";
 import type { Sample } from "../status.ts";
 import { DeadLetters } from "./dead-letters.tsx";
@@ -13,7 +13,7 @@ import { Tap } from "./tap.tsx";
 const TABS = { overview: "Overview", tap: "Live messages", "dead-letters": "Dead letters", send: "Send a message" };
 
 export function RoutePage({ route, history, tab }: { route: Route; history: readonly Sample[]; tab: string }) {
-  const { name, state, paused, schedule, stored } = route;
+  const { name, state, paused, schedule, stored, waiting } = route;
   const action = useAction();
   const hasEnded = ["completed", "stopped", "failed"].includes(state);
   const pauseLabel = paused ? "Resume" : "Pause";
@@ -37,6 +37,7 @@ export function RoutePage({ route, history, tab }: { route: Route; history: read
       <ErrorNotice error={action.error} />
       {schedule && <Schedule schedule={schedule} />}
       {stored && <StoredRows stored={stored} now={history.at(-1)?.time_ms ?? Date.now()} />}
+      {waiting && <Waiting waiting={waiting} now={history.at(-1)?.time_ms ?? Date.now()} />}
       <FailureNotice route={route} now={history.at(-1)?.time_ms ?? Date.now()} />
       <nav aria-label="Route" className="tabs underlined">
         {Object.entries(TABS).map(([key, label]) => (
@@ -59,6 +60,16 @@ function StoredRows({ stored, now }: { stored: NonNullable<Route["stored"]>; now
     <p>
       Stored and not sent yet: {plural(rows, "row")}.
       {readUntil !== undefined && ` The source has been read up to ${formatTime(readUntil, now)}.`}
+    </p>
+  );
+}
+
+function Waiting({ waiting, now }: { waiting: NonNullable<Route["waiting"]>; now: number }) {
+  const { messages, since_ms: since } = waiting;
+  return (
+    <p>
+      Waiting for a retry: {plural(messages, "message")}.
+      {since !== undefined && ` The oldest has waited for ${formatDuration(now - since)}.`}
     </p>
   );
 }

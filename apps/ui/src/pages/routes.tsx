@@ -11,6 +11,7 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
   const failing = routes.filter(isFailing).length;
   const [filter, setFilter] = useState("");
   const shown = routes.filter((route) => matches(route, filter));
+  const hasRetry = routes.some(({ waiting }) => waiting);
   return (
     <>
       <div className="toolbar">
@@ -49,6 +50,7 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
                   <th>Health</th>
                   <th className="number">Messages/s</th>
                   <th className="number">Delivered</th>
+                  {hasRetry && <th className="number">Waiting</th>}
                   <th className="number">Dead letters</th>
                   <th className="number">Dropped</th>
                   <th className="number">Lag</th>
@@ -56,7 +58,7 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
               </thead>
               <tbody>
                 {shown.map((route) => (
-                  <RouteRow key={route.name} route={route} history={history} />
+                  <RouteRow key={route.name} route={route} history={history} hasRetry={hasRetry} />
                 ))}
               </tbody>
             </table>
@@ -75,8 +77,9 @@ function matches(route: Route, filter: string): boolean {
   return [route.name, route.input?.scheme, route.output?.scheme].some((name) => name?.toLowerCase().includes(text));
 }
 
-function RouteRow({ route, history }: { route: Route; history: readonly Sample[] }) {
-  const { name, input, output, messages, error, failure, lag } = route;
+function RouteRow({ route, history, hasRetry }: { route: Route; history: readonly Sample[]; hasRetry: boolean }) {
+  const { name, input, output, messages, error, failure, lag, waiting } = route;
+  const now = history.at(-1)?.time_ms ?? Date.now();
   const isCopying = input?.tables?.some(({ state }) => state !== "streaming");
   const { throughput } = seriesOf(history.slice(-60), name);
   const { delivered = 0, replied = 0, dropped = 0, rejected = 0 } = messages;
@@ -98,6 +101,14 @@ function RouteRow({ route, history }: { route: Route; history: readonly Sample[]
       <td className="number" data-label="Delivered">
         {formatCount(delivered + replied)}
       </td>
+      {hasRetry && (
+        <td className="number" data-label="Waiting">
+          {formatCount(waiting?.messages)}
+          {waiting?.since_ms !== undefined && (
+            <span className="hint muted">oldest {formatDuration(now - waiting.since_ms)}</span>
+          )}
+        </td>
+      )}
       <td className="number" data-label="Dead letters">
         <DeadLetterCount route={route} />
       </td>

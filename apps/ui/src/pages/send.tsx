@@ -10,6 +10,7 @@ const OUTCOMES: Record<Result<"routeSend">["outcome"], readonly [tone: string, t
   filtered: ["warning", "Filtered: a step removed the message, so it was not delivered."],
   deduplicated: ["warning", "Deduplicated: the message counts as a duplicate, so it was not written."],
   dead_lettered: ["bad", "Dead-lettered: the message was not delivered."],
+  postponed: ["warning", "Postponed: the message is stored, and waits for another attempt or behind one of its key."],
   dropped: ["bad", "Dropped: the message was not delivered, and is not stored."],
   failed: ["bad", "Failed: the message was not delivered, and is not sent again."],
   unknown: ["neutral", "Acknowledged. A step replaced the message, so its outcome is unknown."],

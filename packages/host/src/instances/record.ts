@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { waitingSchema } from "../supervisor/waiting.ts";
 
 export const SCHEMA_VERSION = 1;
 export const HEARTBEAT_MS = 2000;
@@ -45,6 +46,7 @@ const routeSchema = z.object({
     .object({ unsent_rows: z.number(), read_until_ms: z.number().nullable() })
     .optional()
     .describe("For a route with a step that stores rows, such as window"),
+  waiting: waitingSchema.optional(),
   summary: summarySchema,
 });
 

@@ -1,6 +1,7 @@
 import type { ResolvedEndpoint, RouteStatus } from "@mqb/core";
 import type { EndpointStatus } from "@mqb/core/plugin";
 import { storedRowsOf } from "@mqb/sdk/commands";
+import { waitingOf } from "../supervisor/waiting.ts";
 import { type EntityRecord, type RouteRecord, type Summary, safeEndpoint, safeLabel } from "./record.ts";
 
 type EndpointKind = Pick<ResolvedEndpoint, "type" | "scheme">;
@@ -44,7 +45,16 @@ export class Snapshots {
         },
       });
       const ends = { input: end(input, status.input), output: end(output, status.output) };
-      return { id: label, label, ...ends, summary, ...scheduleOf(status), ...storedOf(status) };
+      const waiting = waitingOf(status);
+      return {
+        id: label,
+        label,
+        ...ends,
+        summary,
+        ...scheduleOf(status),
+        ...storedOf(status),
+        ...(waiting && { waiting }),
+      };
     });
   }
 

@@ -8,6 +8,7 @@ import { defineOperation, type Operation, type OperationContext, verbatim } from
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
+import { waitingOf, waitingSchema } from "../supervisor/waiting.ts";
 import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMessageView } from "./messages.ts";
 import { totalsStepOf } from "./storing-steps.ts";
 
@@ -88,6 +89,7 @@ export const routeSchema = z.object({
     })
     .optional()
     .describe("For a connected route with a step that stores rows, such as window"),
+  waiting: waitingSchema.optional(),
   healthy: z.boolean(),
   error: z.string().optional(),
   failure: locationSchema
@@ -178,6 +180,7 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
     paused: route.paused,
     lag: status.lag && toLag(status.lag),
     stored: stored && { unsent_rows: stored.unsent, read_until_ms: stored.readUntil },
+    waiting: waitingOf(status),
     started_at_ms: status.startedAt,
     messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
     dead_letters_pending: supervisor.deadLetters.get(entry),
@@ -331,10 +334,12 @@ export const routeSend = defineOperation({
   input: messageInput.extend({ name: z.string().describe("The route's name") }),
   output: z.object({
     id: z.string(),
-    acknowledged: z.boolean().describe("The route delivered, filtered, dead-lettered or dropped the message"),
+    acknowledged: z.boolean().describe("The route delivered, filtered, stored, dead-lettered or dropped the message"),
     outcome: z
       .enum(["delivered", "filtered", "deduplicated", "dead_lettered", "postponed", "dropped", "failed", "unknown"])
-      .describe("`unknown`: a step replaced it. A `failed` message is not sent again."),
+      .describe(
+        "`postponed`: it waits in the store of `retry`. `unknown`: a step replaced it. A `failed` message is not sent again.",
+      ),
     error: z.string().optional().describe("Why it failed or was dropped"),
     reply: messageSchema.optional(),
   }),

@@ -283,6 +283,7 @@ export class Supervisor {
       retries: (route) => registry.retries(route),
       deadLetters: new Map(this.list().map((entry) => [entry.configured.name, this.deadLetters.get(entry)])),
       now: clock.monotonic(),
+      unixNow: clock.now(),
     };
   }
 
