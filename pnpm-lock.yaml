@@ -2603,6 +2603,9 @@ importers:
       '@mqb/prometheus':
         specifier: workspace:*
         version: link:../../packages/prometheus
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
       '@mqb/sdk':
         specifier: workspace:*
         version: link:../../packages/sdk

@@ -46,3 +46,18 @@ it("the compiler rejects unknown names and wrong types", () => {
   // The assertions are checked at compile time.
   expect(defineConfig.length).toBe(1);
 });
+
+it("retry is a list of delays, or has options", () => {
+  const route = { from: "in.jsonl", to: "out.jsonl" };
+  const { routes } = defineConfig({
+    routes: {
+      list: { ...route, retry: ["1s", "1m"] },
+      options: { ...route, retry: { after: ["1h"], store: "sqlite:retry.db", key: (message) => message.id } },
+    },
+  });
+  // @ts-expect-error a delay has a unit
+  defineConfig({ routes: { r: { ...route, retry: [1000] } } });
+  // @ts-expect-error the delays are required
+  defineConfig({ routes: { r: { ...route, retry: { store: "none" } } } });
+  expect(Object.keys(routes)).toEqual(["list", "options"]);
+});

@@ -118,7 +118,7 @@ it("a test and a dry run make all attempts at once, without the store", async ()
   await project.succeed("test");
   const { stdout } = await project.succeed("run", "--dry-run");
 
-  expect(stdout).toMatch(/1\. dead-lettered: .*not yet[^]*2\. delivered[^]*3\. delivered/);
+  expect(stdout).toMatch(/1\. dead-lettered: .*not yet.*2\. delivered.*3\. delivered/s);
   expect(existsSync(project.folder.file("waiting.db"))).toBe(false);
 });
 
