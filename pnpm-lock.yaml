@@ -2543,6 +2543,18 @@ importers:
       '@mqb/expression':
         specifier: workspace:*
         version: link:../plugins/expression
+      '@mqb/sdk':
+        specifier: workspace:*
+        version: link:../packages/sdk
+      '@mqb/sql':
+        specifier: workspace:*
+        version: link:../packages/sql
+      '@mqb/sqlite':
+        specifier: workspace:*
+        version: link:../plugins/sqlite
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../packages/testkit
     devDependencies:
       es-module-lexer:
         specifier: 'catalog:'

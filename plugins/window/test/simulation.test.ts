@@ -1,5 +1,6 @@
 import { it } from "vitest";
-import { ONLY_SEED, simulate } from "./simulation/simulation.ts";
+import { ONLY_SEED } from "../../../scripts/testing/simulation/index.ts";
+import { simulate } from "./simulation/simulation.ts";
 
 const SEEDS = ONLY_SEED ? [ONLY_SEED] : Array.from({ length: 24 }, (_, index) => index + 1);
 

@@ -1,5 +1,5 @@
 import { EVERY_MS, type Reading, rowName, type Scenario, windowOf } from "./scenario.ts";
-import { type Process, START, type World } from "./world.ts";
+import { type Process, START, type World } from "../../../../scripts/testing/simulation/index.ts";
 
 interface Totals {
   readonly n: number;

@@ -1,5 +1,6 @@
+import { idFromText, Message } from "@mqb/sdk";
 import { integer, pick, type Random } from "@mqb/testkit";
-import type { Service } from "./world.ts";
+import { type Entry, type Service, START } from "../../../../scripts/testing/simulation/index.ts";
 
 export const EVERY_MS = 10_000;
 export const DAY_MS = 86_400_000;
@@ -22,12 +23,8 @@ export type Fault =
   | "partition";
 
 /** A message. Times are relative to `START`. */
-export interface Reading {
-  readonly id: number;
+export interface Reading extends Entry {
   readonly kind: "valid" | "invalid" | "far future";
-  readonly partition: number;
-  /** When it reaches the source. */
-  readonly arrival: number;
   readonly time: number;
   readonly key: string;
   /** It is random, so a lost and a repeated message do not cancel out in a sum. */
@@ -148,6 +145,13 @@ export function chooseReadings(random: Random, { partitions, graceMs, hasZombie 
     arrival += pick(random, [0, 2000, 6000, 25_000]);
   }
   return readings;
+}
+
+export function messageOf({ id, kind, time, key, value }: Reading): Message {
+  // An invalid message has either no row, or a row and no usable value.
+  const defect = kind === "invalid" && (id % 2 ? { key: undefined } : { value: "none" });
+  const payload = JSON.stringify({ id, at: START + time, key, value, ...defect });
+  return new Message(payload, undefined, idFromText(String(id + 1)));
 }
 
 export function windowOf({ time }: Reading): number {

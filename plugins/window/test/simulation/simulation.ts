@@ -1,77 +1,68 @@
 // Runs two replicas of a real route with a window on a fake clock, with faults between any two steps.
 // To repeat one seed with its whole trace: MQB_TEST_SEED=17 pnpm vitest run plugins/window/test/simulation.test.ts
 
-import { createBridge, createRegistry, type Route } from "@mqb/core";
+import type { Route } from "@mqb/core";
 import {
   ACCEPTED,
   defineEndpoint,
   definePlugin,
-  describeError,
   failed,
   type Message,
   MqbError,
   type Plugin,
   type Publisher,
-  silentLogger,
 } from "@mqb/sdk";
 import sqlite from "@mqb/sqlite";
-import { ANY_CONFIG, fakePlugin, integer, pick, randomFrom } from "@mqb/testkit";
-import { vi } from "vitest";
+import { ANY_CONFIG, fakePlugin, pick } from "@mqb/testkit";
+import {
+  type Process,
+  Replicas,
+  runSeed,
+  type Service,
+  SimulatedLog,
+  SimulatedQueue,
+  type SimulatedSource,
+  type World,
+} from "../../../../scripts/testing/simulation/index.ts";
 import window from "../../src/index.ts";
 import { Invariants } from "./invariants.ts";
-import { SimulatedLog } from "./log.ts";
-import { SimulatedQueue } from "./queue.ts";
-import { ACTIVE_MS, chooseReadings, chooseScenario, DAY_MS, EVERY_MS, type Scenario } from "./scenario.ts";
-import type { SimulatedSource } from "./source.ts";
-import { SimulatedStore, TABLE } from "./store.ts";
-import { Process, type Service, World } from "./world.ts";
+import { ACTIVE_MS, chooseReadings, chooseScenario, DAY_MS, EVERY_MS, messageOf, type Scenario } from "./scenario.ts";
+import { TABLE, Table } from "./table.ts";
 
-export const ONLY_SEED: number | undefined = Number(process.env["MQB_TEST_SEED"]) || undefined;
-const TRACE_LINES = 60;
 /** The group evicts a member that does not respond. */
 const SESSION_TIMEOUT_MS = 6000;
 /** After the last fault, this covers a reconnect, the expiry of a claim, and the windows of a sender whose clock is ahead. */
 const RECOVERY_MS = 150_000;
 
-/**
- * Runs one seed, and returns the states that it has reached.
- * @throws An error with the seed, the violation and the end of the trace.
- */
-export async function simulate(seed: number): Promise<ReadonlySet<string>> {
-  const world = new World(randomFrom(seed));
-  const scenario = chooseScenario(world.random);
-  // A route draws the jitter of its backoff, and yields after a slice of real time.
-  using _random = vi.spyOn(Math, "random").mockImplementation(world.random);
-  using _now = vi.spyOn(performance, "now").mockReturnValue(0);
-
-  try {
-    await new Simulation(world, scenario).run();
-    return world.reached;
-  } catch (error) {
-    const trace = ONLY_SEED ? world.trace : world.trace.slice(-TRACE_LINES);
-    throw new Error([`MQB_TEST_SEED=${seed}: ${describeError(error)}`, JSON.stringify(scenario), ...trace].join("\n"));
-  }
+/** See `runSeed`. */
+export function simulate(seed: number): Promise<ReadonlySet<string>> {
+  return runSeed(seed, chooseScenario, (world, scenario) => new Simulation(world, scenario).run());
 }
 
 class Simulation {
   private readonly world: World;
   private readonly scenario: Scenario;
-  private readonly store: SimulatedStore;
+  private readonly table: Table;
   private readonly source: SimulatedSource;
   private readonly invariants: Invariants;
-  private readonly routes = new Map<Process, Route>();
-  private starts = 0;
-  private restarts = true;
+  private readonly replicas: Replicas;
   /** When the last fault ends. */
   private healedAt = 0;
 
   constructor(world: World, scenario: Scenario) {
     this.world = world;
     this.scenario = scenario;
-    this.store = new SimulatedStore(world);
-    this.source = new (scenario.source === "log" ? SimulatedLog : SimulatedQueue)(world, scenario);
+    this.table = new Table(world);
+    this.replicas = new Replicas(world, {
+      ...scenario,
+      pluginsFor: (process) => [window, ...this.pluginsFor(process)],
+      routeFor: () => this.routeConfig(),
+      onEnd: (_, route) => this.onEnd(route),
+    });
 
     const readings = chooseReadings(world.random, scenario);
+    const Source = scenario.source === "log" ? SimulatedLog : SimulatedQueue;
+    this.source = new Source(world, { ...scenario, messageOf: (id) => messageOf(readings[id]!) });
     this.invariants = new Invariants(world, scenario, readings);
     for (const reading of readings) world.timer(reading.arrival, () => this.source.append(reading));
     world.onStep = (process, service, isRoutine) => {
@@ -83,27 +74,25 @@ class Simulation {
   }
 
   async run(): Promise<void> {
-    const { world, scenario, store, source, invariants, routes } = this;
-    for (let replica = 0; replica < scenario.replicas; replica++) this.startLater(2000);
-    if (scenario.drainsFrom > 0 && scenario.drainsFrom < Infinity)
-      world.timer(scenario.drainsFrom, () => this.stopAll());
+    const { world, scenario, table, source, invariants, replicas } = this;
+    for (let replica = 0; replica < scenario.replicas; replica++) replicas.startLater(2000);
 
     await world.advance(ACTIVE_MS);
     await world.advance(Math.max(0, this.healedAt - world.time) + SESSION_TIMEOUT_MS);
-    await world.runUntil("all rows are sent", RECOVERY_MS, () => source.backlog().messages + store.unsentRows === 0);
+    await world.runUntil("all rows are sent", RECOVERY_MS, () => source.backlog().messages + table.unsentRows === 0);
     invariants.checkLateLetters();
     invariants.checkTotals(false);
 
-    this.restarts = false;
-    this.stopAll();
-    await world.runUntil("the replicas have stopped", RECOVERY_MS, () => routes.size === 0);
+    replicas.restarts = false;
+    replicas.stopAll();
+    await world.runUntil("the replicas have stopped", RECOVERY_MS, () => replicas.routes.size === 0);
     await world.advance(scenario.keepMs + RECOVERY_MS);
 
-    this.start();
-    await world.runUntil("the table is empty", RECOVERY_MS, () => store.rows === 0);
+    replicas.start();
+    await world.runUntil("the table is empty", RECOVERY_MS, () => table.rows === 0);
     invariants.checkTotals(true);
-    this.stopAll();
-    await world.runUntil("the replica has stopped", RECOVERY_MS, () => routes.size === 0);
+    replicas.stopAll();
+    await world.runUntil("the replica has stopped", RECOVERY_MS, () => replicas.routes.size === 0);
   }
 
   private faultRate(service: Service, isRoutine: boolean): number {
@@ -128,7 +117,7 @@ class Simulation {
     else if (fault === "partition") cut(process.outages, other, ms);
     else if (fault === "outage") cut(world.outages, other, ms);
     else if (fault === "hang") process.hangMs = scenario.failing.includes(service) ? ms : 0;
-    else if (fault === "stop") void this.routes.get(process)?.stop();
+    else if (fault === "stop") void this.replicas.routes.get(process)?.stop();
     else if (fault === "slow stop") this.stopSlowly(process);
     else if (fault === "rebalance") source.rebalance();
     else if (fault === "stall") source.stall(ms);
@@ -146,14 +135,13 @@ class Simulation {
 
   /** The step takes nearly as long as a stopping route waits for it. */
   private stopSlowly(process: Process): void {
-    const route = this.routes.get(process);
+    const route = this.replicas.routes.get(process);
     if (route?.status().state === "running") process.hangMs = 1500;
     void route?.stop();
   }
 
   private crash(process: Process): void {
-    process.log("crashes");
-    this.end(process);
+    this.replicas.crash(process);
     this.evictLater(process);
   }
 
@@ -161,20 +149,8 @@ class Simulation {
     this.world.timer(SESSION_TIMEOUT_MS, () => process.isRunning || this.source.rebalance());
   }
 
-  private startLater(maxMs: number): void {
-    this.world.timer(integer(this.world.random, 0, maxMs), () => this.restarts && this.start());
-  }
-
-  private start(): void {
-    const { world, scenario } = this;
-    const process = new Process(`p${++this.starts}`, world, scenario.maxLatencyMs);
-    const isDrain = world.time >= scenario.drainsFrom;
-    const log = { ...silentLogger, warn: (text: string) => process.log(`warns: ${text}`) };
-    const bridge = createBridge({
-      registry: createRegistry([window, ...this.pluginsFor(process)]),
-      clock: process,
-      log,
-    });
+  private routeConfig(): Record<string, unknown> {
+    const { scenario } = this;
     const settings = {
       every: `${EVERY_MS}ms`,
       time: "at",
@@ -184,43 +160,18 @@ class Simulation {
       grace: `${scenario.graceMs}ms`,
       keep: scenario.keepMs % DAY_MS === 0 ? null : `${scenario.keepMs}ms`,
     };
-    const route = bridge.route<unknown>("totals", {
+    return {
       input: { source: {}, middlewares: [{ window: settings }] },
       output: { target: {} },
       dead_letter: { letters: {} },
       batch_size: scenario.batchSize,
-      exit_on_empty: isDrain,
-    });
-
-    process.log(isDrain ? "starts a drain" : "starts");
-    this.routes.set(process, route);
-    let hasStarted = false;
-    route.start().then(
-      () => (hasStarted = true),
-      () => {},
-    );
-    void route.done.then(({ outcome, error }) => {
-      process.log(`has ${outcome}${error ? `: ${describeError(error)}` : ""}`);
-      world.check(outcome !== "failed" || isDrain || !hasStarted, "a running route has failed");
-      if (outcome === "completed") world.reached.add("completed drain");
-      this.end(process);
-    });
+    };
   }
 
-  private end(process: Process): void {
-    const route = this.routes.get(process);
-    if (!route) return;
+  private onEnd(route: Route): number {
     const { accounting, state } = route.status();
-    const isDone = state === "completed";
     if (accounting.deduplicated > 0) this.world.reached.add("skipped redelivery");
-    process.isDead = true;
-    for (const disconnect of process.onExit) disconnect();
-    this.routes.delete(process);
-    this.startLater(isDone ? 30_000 : pick(this.world.random, [1000, 20_000]));
-  }
-
-  private stopAll(): void {
-    for (const [process, route] of this.routes) process.timer(0, () => void route.stop());
+    return state === "completed" ? 30_000 : pick(this.world.random, [1000, 20_000]);
   }
 
   private pluginsFor(process: Process): Plugin[] {
@@ -251,7 +202,7 @@ class Simulation {
         target: { publisher: target, output: scenario.target === "upsert" ? upserts : {} },
         letters: { publisher: letters },
       },
-      { stores: sqlite.stores!, services: { "sql:sqlite": this.store.driverFor(process) } },
+      { stores: sqlite.stores!, services: { "sql:sqlite": this.table.store.driverFor(process) } },
     );
     return [
       fakes,

@@ -5,16 +5,30 @@ import {
   EMPTY_DELIVERY,
   endOfInput,
   type InputCapabilities,
-  idFromText,
-  Message,
+  type Message,
   type MessageBatch,
   Notifier,
   type OpenContext,
   type SourceBacklog,
 } from "@mqb/sdk";
 import { integer } from "@mqb/testkit";
-import type { Reading, Scenario } from "./scenario.ts";
-import { type Process, START, type World } from "./world.ts";
+import type { Process, World } from "./world.ts";
+
+/** A message in a broker. */
+export interface Entry {
+  /** Numbers the messages in the order of their arrival. */
+  readonly id: number;
+  readonly partition: number;
+  /** When it reaches the broker, relative to `START`. */
+  readonly arrival: number;
+}
+
+export interface SourceSettings {
+  /** Only a log uses these two. The lag is how long it takes to commit an acknowledged offset. */
+  readonly partitions: number;
+  readonly commitLagMs: number;
+  messageOf(id: number): Message;
+}
 
 /** The side of a broker that serves one connection. */
 export interface Subscription {
@@ -27,16 +41,16 @@ export interface Subscription {
 export abstract class SimulatedSource {
   abstract readonly capabilities: Partial<InputCapabilities>;
   protected readonly world: World;
-  protected readonly scenario: Scenario;
+  protected readonly settings: SourceSettings;
   /** The waiting reads. */
   private readonly readers = new Set<() => void>();
 
-  constructor(world: World, scenario: Scenario) {
+  constructor(world: World, settings: SourceSettings) {
     this.world = world;
-    this.scenario = scenario;
+    this.settings = settings;
   }
 
-  abstract append(reading: Reading): void;
+  abstract append(entry: Entry): void;
   /** @param process The one that asks. */
   abstract backlog(process?: Process): SourceBacklog & { readonly messages: number };
   protected abstract subscribe(process: Process, context: OpenContext): Subscription;
@@ -80,22 +94,15 @@ export abstract class SimulatedSource {
     };
   }
 
+  protected batchFrom(entries: readonly Entry[]): MessageBatch {
+    return batchOf(entries.map(({ id }) => this.settings.messageOf(id)));
+  }
+
   protected wake(): void {
     for (const wake of this.readers) wake();
   }
 }
 
-export function batchFrom(readings: readonly Reading[]): MessageBatch {
-  return batchOf(
-    readings.map(({ id, kind, time, key, value }) => {
-      // An invalid message has either no row, or a row and no usable value.
-      const defect = kind === "invalid" && (id % 2 ? { key: undefined } : { value: "none" });
-      const payload = JSON.stringify({ id, at: START + time, key, value, ...defect });
-      return new Message(payload, undefined, idFromText(String(id + 1)));
-    }),
-  );
-}
-
-export function idsOf(readings: readonly Reading[]): string {
-  return readings.map(({ id }) => `#${id}`).join(" ");
+export function idsOf(entries: readonly Entry[]): string {
+  return entries.map(({ id }) => `#${id}`).join(" ");
 }

@@ -1,12 +1,11 @@
 import type { Delivery, OpenContext, SourcePartition } from "@mqb/sdk";
 import { integer, pick } from "@mqb/testkit";
-import type { Reading } from "./scenario.ts";
-import { batchFrom, idsOf, SimulatedSource, type Subscription } from "./source.ts";
+import { type Entry, idsOf, SimulatedSource, type Subscription } from "./source.ts";
 import { type Process, START } from "./world.ts";
 
 interface Partition {
   readonly id: string;
-  readonly readings: Reading[];
+  readonly entries: Entry[];
   committed: number;
   stalledUntil: number;
   owner?: Member | undefined;
@@ -24,15 +23,15 @@ class Assignment implements SourcePartition {
   private readonly start: number;
 
   constructor(partition: Partition, isDrain: boolean) {
-    this.end = isDrain ? partition.readings.length : Infinity;
+    this.end = isDrain ? partition.entries.length : Infinity;
     this.id = partition.id;
     this.partition = partition;
     this.start = this.next = this.acked = partition.committed;
   }
 
   /** The next message to deliver. */
-  get reading(): Reading | undefined {
-    return this.next < this.end ? this.partition.readings[this.next] : undefined;
+  get entry(): Entry | undefined {
+    return this.next < this.end ? this.partition.entries[this.next] : undefined;
   }
 
   get settled(): SourcePartition["settled"] {
@@ -40,25 +39,27 @@ class Assignment implements SourcePartition {
   }
 }
 
-interface Member {
+export interface Member {
   readonly process: Process;
   readonly context: OpenContext;
   /** `undefined` during a rebalance. */
   assignments?: Assignment[] | undefined;
+  /** The number of its deliveries that the route has not committed. */
+  unsettled: number;
   cancelRebalance?: () => void;
 }
 
 /** A partitioned log with one consumer group. Members notice a rebalance at different times, so two can read one partition. */
 export class SimulatedLog extends SimulatedSource {
   readonly capabilities = { orderedCommit: true, positions: "replayable", tracksPositions: true } as const;
-  private readonly members = new Set<Member>();
-  private readonly partitions = Array.from(
-    { length: this.scenario.partitions },
-    (_, index): Partition => ({ id: `log/${index}`, readings: [], committed: 0, stalledUntil: 0 }),
+  protected readonly members = new Set<Member>();
+  protected readonly partitions = Array.from(
+    { length: this.settings.partitions },
+    (_, index): Partition => ({ id: `log/${index}`, entries: [], committed: 0, stalledUntil: 0 }),
   );
 
-  append(reading: Reading): void {
-    this.partitions[reading.partition]!.readings.push(reading);
+  append(entry: Entry): void {
+    this.partitions[entry.partition]!.entries.push(entry);
     this.wake();
   }
 
@@ -67,10 +68,10 @@ export class SimulatedLog extends SimulatedSource {
     const own = [...this.members].find((member) => member.process === process)?.assignments;
     const partitions = new Map<string, { acked: bigint; end: bigint }>();
     let messages = 0;
-    for (const { id, readings, committed } of this.partitions) {
+    for (const { id, entries, committed } of this.partitions) {
       const { acked = committed, end = Infinity } = own?.find((assignment) => assignment.id === id) ?? {};
-      partitions.set(id, { acked: BigInt(acked), end: BigInt(Math.min(end, readings.length)) });
-      messages += readings.length - acked;
+      partitions.set(id, { acked: BigInt(acked), end: BigInt(Math.min(end, entries.length)) });
+      messages += entries.length - acked;
     }
     return { messages, partitions };
   }
@@ -90,30 +91,33 @@ export class SimulatedLog extends SimulatedSource {
     for (const member of this.members) {
       const { process, context } = member;
       const { ownership } = context.acks;
-      const resume = (): void => {
-        const own = this.partitions.filter(({ owner }) => owner === member);
-        process.log(`is assigned [${own.map(({ id }) => id).join(" ")}]`);
-        member.assignments = own.map((partition) => new Assignment(partition, context.drain !== undefined));
-        ownership?.resume();
-        this.wake();
-      };
       member.cancelRebalance?.();
       member.cancelRebalance = process.timer(integer(random, 0, 500), () => {
         member.assignments = undefined;
         ownership?.[pick(random, ["release", "lose"] as const)]();
-        member.cancelRebalance = process.timer(integer(random, 0, 1000), resume);
+        member.cancelRebalance = process.timer(integer(random, 0, 1000), () => this.resume(member));
       });
     }
   }
 
+  /** Lets a member read the partitions that it owns, from the offsets of the group. */
+  protected resume(member: Member): void {
+    const { process, context } = member;
+    const own = this.partitions.filter(({ owner }) => owner === member);
+    process.log(`is assigned [${own.map(({ id }) => id).join(" ")}]`);
+    member.assignments = own.map((partition) => new Assignment(partition, context.drain !== undefined));
+    context.acks.ownership?.resume();
+    this.wake();
+  }
+
   protected subscribe(process: Process, context: OpenContext): Subscription {
-    const member: Member = { process, context };
+    const member: Member = { process, context, unsettled: 0 };
     this.members.add(member);
     this.rebalance();
 
     return {
       take: (max) => {
-        const behind = member.assignments?.filter(({ reading }) => reading);
+        const behind = member.assignments?.filter(({ entry }) => entry);
         if (behind?.length === 0) return "end";
         const ready = behind?.filter(({ partition }) => partition.stalledUntil <= this.world.time) ?? [];
         return ready.length > 0 ? this.deliver(member, ready, max) : undefined;
@@ -128,37 +132,40 @@ export class SimulatedLog extends SimulatedSource {
   }
 
   private deliver(member: Member, ready: readonly Assignment[], max: number): Delivery {
-    const records: { readonly assignment: Assignment; readonly offset: number; readonly reading: Reading }[] = [];
+    const records: { readonly assignment: Assignment; readonly offset: number; readonly entry: Entry }[] = [];
     for (let attempt = 0; attempt < max; attempt++) {
       const assignment = pick(this.world.random, ready);
-      const { reading } = assignment;
-      if (!reading) continue;
-      records.push({ assignment, offset: assignment.next++, reading });
-      assignment.latestTime = Math.max(assignment.latestTime, START + reading.arrival);
+      const { entry } = assignment;
+      if (!entry) continue;
+      records.push({ assignment, offset: assignment.next++, entry });
+      assignment.latestTime = Math.max(assignment.latestTime, START + entry.arrival);
     }
 
-    const readings = records.map(({ reading }) => reading);
-    const batch = batchFrom(readings);
+    const entries = records.map(({ entry }) => entry);
+    const batch = this.batchFrom(entries);
     batch.positions = (index) => {
-      const { assignment, offset, reading } = records[index]!;
-      return { partition: assignment, offset: BigInt(offset), time: START + reading.arrival };
+      const { assignment, offset, entry } = records[index]!;
+      return { partition: assignment, offset: BigInt(offset), time: START + entry.arrival };
     };
-    member.process.log(`reads ${idsOf(readings)}`);
+    member.process.log(`reads ${idsOf(entries)}`);
+    member.unsettled += 1;
 
     const commit: Delivery["commit"] = async (dispositions) => {
-      member.process.log(`settles ${idsOf(readings)}`);
+      const nacked = entries.filter((_, index) => dispositions?.[index]?.type === "nack");
+      member.process.log(`settles ${idsOf(entries)} with ${nacked.length} nacks`);
+      member.unsettled -= 1;
       for (const [index, { assignment, offset }] of records.entries()) {
         if (dispositions?.[index]?.type === "nack") assignment.next = Math.min(assignment.next, offset);
         else if (offset === assignment.acked) assignment.acked += 1;
       }
-      member.process.timer(this.scenario.commitLagMs, () => this.commit(member));
+      member.process.timer(this.settings.commitLagMs, () => this.commit(member));
       this.wake();
     };
     return { batch, commit };
   }
 
   /** The group ignores the offsets of a former owner. */
-  private commit(member: Member): void {
+  protected commit(member: Member): void {
     for (const { partition, acked } of member.assignments ?? [])
       if (partition.owner === member) partition.committed = Math.max(partition.committed, acked);
   }

@@ -3,7 +3,7 @@ import type { Random } from "@mqb/testkit";
 
 export const START = Date.UTC(2026, 0, 1);
 
-export type Service = "source" | "probe" | "store" | "target" | "letters";
+export type Service = "source" | "probe" | "store" | "lookup" | "handler" | "target" | "letters";
 
 /** The time, the outages and the record of one run. Unlike `FakeClock`, it takes only two turns of the event loop per timer. */
 export class World {
