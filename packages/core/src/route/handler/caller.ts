@@ -225,7 +225,7 @@ export class HandlerCaller {
         if (indices.length > 0) await this.callOnce(worker, indices, handler);
       } catch (error) {
         const mayBeOneMessage = kindOf(error, "permanent") === "permanent";
-        if (mayBeOneMessage) return { error };
+        if (mayBeOneMessage && indices.length > 1) return { error };
 
         // Leave the halving after a timeout to the route's retries. Here it would take one timeout per message during an outage.
         const suspects = codeOf(error) === coreErrors.HANDLER_TIMEOUT.code ? indices.length : 1;
