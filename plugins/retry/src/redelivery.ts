@@ -40,11 +40,12 @@ export class Redelivery implements DueRows {
     const recounts = clock.monotonic() >= this.recountAt;
     if (recounts) this.recountAt = clock.monotonic() + RECOUNT_MS;
 
-    const chains = await store.transaction(async (transaction) => {
+    const [chains, hasLapsed] = await store.transaction(async (transaction) => {
       if (recounts) await recount(transaction);
-      return await claim(transaction, session.get(DRAINED_AT) ?? transaction.now, max);
+      const time = session.get(DRAINED_AT) ?? transaction.now;
+      return [await claim(transaction, time, max), store.watchClaims(transaction)] as const;
     });
-    return chains.length > 0 ? this.deliver(chains) : undefined;
+    return chains.length > 0 ? this.deliver(chains, hasLapsed) : undefined;
   }
 
   async finish(): Promise<boolean> {
@@ -53,14 +54,15 @@ export class Redelivery implements DueRows {
     return drain !== undefined;
   }
 
-  private deliver(chains: readonly Chain[]): Delivery {
+  /** No message starts once the claim has lapsed, because it could overwrite newer ones that another replica has finished. */
+  private deliver(chains: readonly Chain[], hasLapsed: () => boolean): Delivery {
     const rows = chains.flat();
     const batch = batchOf(rows.map((row) => this.decode(row)));
     batch.locate = (index) => rows[index]!.location || `message ${batch.id(index)}`;
 
     const keyAt = (index: number): string => rows[index]!.message_key;
     const attemptsAt = (index: number): number => rows[index]!.attempts;
-    const tickets = new Tickets({ batch, first: 0, holds: new Holds(), keyAt, attemptsAt }, this.context);
+    const tickets = new Tickets({ batch, first: 0, holds: new Holds(), keyAt, attemptsAt, hasLapsed }, this.context);
     tickets.attach(batch);
 
     this.context.accounting.receive(batch.length);
@@ -85,16 +87,19 @@ export class Redelivery implements DueRows {
   }
 }
 
-/** A chain is finished up to its first message that is postponed or nacked. */
+/** A chain is finished up to its first message that is postponed or nacked. After a lapse, an ack may mean that it was skipped. */
 function resultsOf(
   chains: readonly Chain[],
-  { postponements }: Tickets,
+  { postponements, source }: Tickets,
   dispositions: readonly Disposition[] | undefined,
 ): ChainResult[] {
+  const hasLapsed = source.hasLapsed?.();
   let next = 0;
   return chains.map((chain) => {
     const indices = chain.map(() => next++);
-    const unfinished = indices.findIndex((index) => postponements.has(index) || dispositions?.[index]?.type === "nack");
+    const unfinished = indices.findIndex(
+      (index) => hasLapsed || postponements.has(index) || dispositions?.[index]?.type === "nack",
+    );
     return {
       chain,
       finished: unfinished < 0 ? chain.length : unfinished,

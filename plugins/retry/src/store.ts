@@ -92,6 +92,11 @@ export class Store {
     );
   }
 
+  /** See `DueTable.watchClaims`. */
+  watchClaims(transaction: WaitingTransaction): () => boolean {
+    return this.table.watchClaims(transaction);
+  }
+
   close(): Promise<void> {
     return this.table.close();
   }

@@ -18,6 +18,8 @@ export interface TicketSource {
   /** Returns the id of the message's head, or `undefined` if it has no key. It is called only when that is needed. */
   keyAt(index: number): string | undefined;
   attemptsAt(index: number): number;
+  /** For stored messages: whether another replica may have them by now. They then stay in the store. */
+  hasLapsed?(): boolean;
 }
 
 /** The tickets of one batch, and what the route has done with them. */
@@ -102,7 +104,7 @@ class BatchTicket implements Ticket {
   }
 
   get isBehind(): boolean {
-    return this.tickets.mustWait(this.index);
+    return this.tickets.mustWait(this.index) || this.tickets.source.hasLapsed?.() === true;
   }
 
   postpone(delayMs: number, error: unknown, attempts: number): void {

@@ -10,6 +10,9 @@ import { CLAIM_MS, type DueReader, DueTransaction } from "./transaction.ts";
 /** It survives reconnects, so that a route takes back the rows that it had claimed without waiting for their expiry. */
 const OWNER = sessionKey<string>("owner of claims");
 
+/** A claim is trusted for less time than it lasts, so that a write that has begun can end, and clocks may differ. */
+const TRUSTED_MS = CLAIM_MS - 5000;
+
 type Work<Row extends DueRow, Header, Result> = (transaction: DueTransaction<Row, Header>) => Promise<Result>;
 
 /**
@@ -29,6 +32,8 @@ export class DueTable<Row extends DueRow, Header extends object> {
   private readonly context: OpenContext;
   private readonly mutex = new Mutex();
   private cancelRenewal: (() => void) | undefined;
+  /** The claims that have been renewed without a gap. A renewal that comes too late does not extend it. */
+  private lease = { until: 0 };
 
   private constructor(database: DueDatabase, sql: DueSql<Row>, layout: DueLayout<Row, Header>, context: OpenContext) {
     this.name = `the table ${sql.table} in ${database.target}`;
@@ -90,6 +95,18 @@ export class DueTable<Row extends DueRow, Header extends object> {
     return this.orUnavailable(this.mutex.run(() => retryOnConflict(this.context.clock, attempt)));
   }
 
+  /**
+   * Returns a function that tells whether another process may have taken over what this transaction claims, because the renewals
+   * have failed. It needs no store, and stays true once it has been.
+   */
+  watchClaims({ now }: DueTransaction<Row, Header>): () => boolean {
+    if (now >= this.lease.until) this.lease = { until: now + TRUSTED_MS };
+
+    const { lease } = this;
+    let hasLapsed = false;
+    return () => (hasLapsed ||= this.context.clock.now() >= lease.until);
+  }
+
   /** Gives back the claimed rows if the store is reachable, and disconnects. */
   async close(): Promise<void> {
     this.cancelRenewal?.();
@@ -145,10 +162,18 @@ export class DueTable<Row extends DueRow, Header extends object> {
     await database.execute(insert, [HEADER_ID, layout.format.stringify(layout.header)]);
   }
 
-  /** A failure is ignored, because the step's next transaction reports it, and a lost claim only repeats a row. */
+  private async renew(): Promise<void> {
+    const now = await this.run(async (transaction) => {
+      await transaction.renewClaims();
+      return transaction.now;
+    });
+    if (now < this.lease.until) this.lease.until = now + TRUSTED_MS;
+  }
+
+  /** A failure is ignored, because the step's next transaction reports it. See also `watchClaims`. */
   private renewLater(): void {
     this.cancelRenewal = this.context.clock.timer(CLAIM_MS / 3, () => {
-      this.run((transaction) => transaction.renewClaims())
+      this.renew()
         .catch(() => {})
         .finally(() => this.cancelRenewal && this.renewLater());
     });
