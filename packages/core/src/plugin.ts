@@ -26,7 +26,6 @@ export type * from "./contract/maybe-promise.ts";
 export type * from "./contract/ownership.ts";
 export * from "./contract/plugin.ts";
 export * from "./message/position.ts";
-export type * from "./message/ticket.ts";
 export * from "./contract/position-link.ts";
 export * from "./contract/retry.ts";
 export type * from "./contract/schedule.ts";

@@ -124,14 +124,14 @@ export function familiesOf(measurements: Measurements): Family[] {
     "mqb_route_waiting_messages",
     "gauge",
     "Messages that wait for an attempt of retry, or behind one that does; the stored ones for all replicas together",
-    perRoute(routes, (one) => waitingOf(one)?.messages),
+    perRoute(routes, (one) => one.waiting?.messages),
   );
   family(
     "mqb_route_oldest_waiting_age_seconds",
     "gauge",
     "How long the oldest of the waiting messages has waited; 0 if there is none",
     perRoute(routes, (one) => {
-      const waiting = waitingOf(one);
+      const { waiting } = one;
       return waiting && Math.max(0, unixNow - (waiting.since ?? unixNow)) / 1000;
     }),
   );
@@ -302,11 +302,6 @@ function outcomes({ name: route, accounting, waiting }: RouteStatus): Sample[] {
   const postponed = accounting.postponed ?? (waiting && 0);
   if (postponed !== undefined) samples.push({ labels: { route, outcome: "postponed" }, value: postponed });
   return samples;
-}
-
-/** A route that is not connected cannot see its store, and must not claim that nothing waits there. */
-function waitingOf({ state, waiting }: RouteStatus): RouteStatus["waiting"] {
-  return state === "running" ? waiting : undefined;
 }
 
 function pending({ name, lag, output }: RouteStatus): Sample[] {

@@ -52,7 +52,7 @@ async function createRoute() {
     await route.start().catch(() => {});
     const result = await route.done;
     await bridge.stop();
-    return result;
+    return { ...result, waiting: route.status().waiting };
   }
 
   function sql(text: string) {
@@ -75,6 +75,7 @@ it("stores a failed message and those of its key, and tries them in a later drai
 
   const first = await route.run(["a1", "b1", "a2", "b2"]);
   expect(first).toMatchObject({ outcome: "completed", accounting: { received: 4, postponed: 2, inFlight: 0 } });
+  expect(first.waiting).toEqual({ messages: 2, since: expect.closeTo(Date.now(), -5) });
   expect(route.log.text()).toContain("2 message(s) wait in the table");
   const [head, follower] = route.sql("SELECT * FROM TABLE WHERE seq > 0 ORDER BY seq");
   expect(head).toMatchObject({ message_key: "a", attempts: 1, last_error: expect.stringContaining("a1 is locked") });

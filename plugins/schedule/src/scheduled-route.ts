@@ -71,6 +71,8 @@ export class ScheduledRoute implements Route {
   private totals: Totals = { accounting: new Accounting().snapshot(), drops: [] };
   private reconnects = 0;
   private retries = 0;
+  /** What the latest run has left in the store of `retry`. */
+  private waiting: RouteStatus["waiting"];
   /** Of the run that a stop ended. */
   private abandoned: number | undefined;
   private startedAt: number | undefined;
@@ -193,6 +195,7 @@ export class ScheduledRoute implements Route {
       guaranteeReason: describeGuarantee(this.plan.guarantee),
       inFlight: { batches: 0, bytes: 0 },
       ...(!this.hasEnded && { lag: { oldestAgeMs: 0 } }),
+      ...(this.waiting && { waiting: this.waiting }),
       ...run,
       role: roleOf(this),
       ...(run ? addTotals(this.totals, run) : this.totals),
@@ -320,6 +323,7 @@ export class ScheduledRoute implements Route {
     this.totals = addTotals(this.totals, result);
     this.reconnects += run.status().reconnects;
     this.retries += run.status().retries ?? 0;
+    this.waiting = run.status().waiting ?? this.waiting;
     for (const observer of this.observers.keys()) this.observers.set(observer, undefined);
     this.job = undefined;
     return error;

@@ -318,7 +318,7 @@ describe.concurrent("a route whose target fails", () => {
 
   it("names the failing record at a stop between the attempts of a retry step", async ({ lab, expect }) => {
     const api = await lab.api((id) => (id === 2 ? 500 : 200));
-    const steps = [{ retry: { max_attempts: 100, initial_interval_ms: 300, multiplier: 1 } }];
+    const steps = [{ retry: { max_attempts: 30, initial_interval_ms: 300, multiplier: 1 } }];
     const run = lab.run({ orders: { from: await lab.file(range(3)), steps, to: api.url } });
     await run.waitFor(/; retrying/);
 

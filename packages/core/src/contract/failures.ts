@@ -1,5 +1,5 @@
 import type { Message } from "../message/message.ts";
-import type { Ticket } from "../message/ticket.ts";
+import type { Ticket } from "../message/position.ts";
 import type { Disposition, OnError, Outcome } from "./disposition.ts";
 
 /** A part of a route in which a message can fail. `input` and `output` include their middlewares. */

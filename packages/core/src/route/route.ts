@@ -30,7 +30,7 @@ import type { ConnectionEnd } from "./state/phase.ts";
 import { Accounting, Drops } from "./status/accounting.ts";
 import { HealthMonitor } from "./status/health.ts";
 import { BacklogPoller, LagTracker } from "./status/lag.ts";
-import { buildStatus } from "./status/report.ts";
+import { buildStatus, type ConnectionReport } from "./status/report.ts";
 import type { RouteResult, RouteState, RouteStatus } from "./status/status.ts";
 
 export interface RouteRunOptions {
@@ -145,6 +145,8 @@ export class RouteRun {
   private resolveDone: (result: RouteResult) => void = () => {};
   private current: RouteState = "idle";
   private connection: Connection | undefined;
+  /** The last report of the latest connection that was open. */
+  private closed: ConnectionReport | undefined;
   /** Set by `start` if the route has a handler. It outlives connections, because a call may still run after a reconnect. */
   private handler: HandlerCaller | undefined;
   /** `start` has no result yet, so the startup timeout limits the attempts to connect. */
@@ -312,7 +314,7 @@ export class RouteRun {
     const { attempts, health, lag } = this.settings;
     const route = { plan, state, paused, hasEnded, startedAt, reconnects, lastError, accounting, drops };
     const sources = { attempts, health, lag, connection: this.connection?.report(), backlog: this.backlog.latest };
-    return buildStatus({ ...route, ...sources }, this.bridge.redact ?? maskSecrets);
+    return buildStatus({ ...route, ...sources, closed: this.closed }, this.bridge.redact ?? maskSecrets);
   }
 
   /** Creates what the connections of this route share. */
@@ -511,6 +513,7 @@ export class RouteRun {
 
     const mayReconnect = end.reason === "connection" && !this.drainFailure(end.error);
     await connection.close(() => mayReconnect && !this.stopping.signal.aborted);
+    if (this.connectedAt !== undefined) this.closed = connection.report();
     this.connection = undefined;
     return end;
   }

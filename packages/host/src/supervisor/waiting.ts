@@ -6,10 +6,9 @@ export const waitingSchema = z
     messages: z.number().describe("The stored ones are those of all replicas together"),
     since_ms: z.number().optional().describe("When the oldest began to wait"),
   })
-  .describe("For a connected route with retry: the messages that wait for an attempt, or behind one that does");
+  .describe("For a route with retry: the messages that wait for an attempt, or behind one that does");
 
-/** A route that is not connected cannot see its store, and must not claim that nothing waits there. */
-export function waitingOf({ state, waiting }: RouteStatus): z.output<typeof waitingSchema> | undefined {
-  if (state !== "running" || !waiting) return undefined;
+export function waitingOf({ waiting }: RouteStatus): z.output<typeof waitingSchema> | undefined {
+  if (!waiting) return undefined;
   return { messages: waiting.messages, ...(waiting.since !== undefined && { since_ms: waiting.since }) };
 }

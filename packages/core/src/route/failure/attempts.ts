@@ -5,7 +5,7 @@ import type { Logger } from "../../contract/log.ts";
 import type { Waiting } from "../../contract/retry.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { codeOf, describeError, findMqbError, outageOf, rootCause } from "../../errors/mqb-error.ts";
-import type { Ticket } from "../../message/ticket.ts";
+import type { Ticket } from "../../message/position.ts";
 import type { Advice } from "./advice.ts";
 import {
   BROKEN_TARGET,
@@ -193,6 +193,7 @@ export class Attempts implements Retries {
     if (verdict.message === "postpone") {
       ticket!.postpone(verdict.delayMs!, error, history.attempts);
       this.retries += 1;
+      this.settings.retryLog.recovered({ isSilent: true });
       return POSTPONE;
     }
     if (verdict.message === "retry") {
@@ -342,9 +343,9 @@ export class RetryLog {
     this.log.warn(`${text}; retrying`, { code: codeOf(error), ...details });
   }
 
-  /** Logs nothing unless the failure has had a warning. */
-  recovered(): void {
-    if (this.failingSince !== undefined && this.cause !== undefined) {
+  /** Logs nothing unless the failure has had a warning. A postponed message ends it silently, because it has not succeeded. */
+  recovered({ isSilent = false } = {}): void {
+    if (!isSilent && this.failingSince !== undefined && this.cause !== undefined) {
       const seconds = Math.ceil((this.clock.monotonic() - this.failingSince) / 1000);
       this.log.info(`recovered after ${seconds} s`);
     }

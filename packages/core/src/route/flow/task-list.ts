@@ -3,7 +3,7 @@ import type { Verdict } from "../../contract/failures.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
-import type { Ticket } from "../../message/ticket.ts";
+import type { Ticket } from "../../message/position.ts";
 import type { Wakeup } from "../../util/async.ts";
 import type { RetriedMessage } from "../failure/attempts.ts";
 import { POSTPONE } from "../failure/decide.ts";

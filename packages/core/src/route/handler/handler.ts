@@ -7,7 +7,7 @@ import { isMessage, toMessage } from "../../message/body.ts";
 import { Message } from "../../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../../message/origin.ts";
 import { PartIdentity } from "../../message/parts.ts";
-import type { Ticket } from "../../message/ticket.ts";
+import type { Ticket } from "../../message/position.ts";
 
 /** What the results of a handler must fit. */
 export interface ResultOptions {

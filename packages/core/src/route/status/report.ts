@@ -37,6 +37,7 @@ export interface StatusSources {
   /** Why the route has failed, or is connecting again. */
   readonly lastError: unknown;
   readonly connection: ConnectionReport | undefined;
+  readonly closed: ConnectionReport | undefined;
   /** The latest result of the backlog probe. */
   readonly backlog: SourceBacklog | undefined;
   readonly accounting: Accounting;
@@ -66,7 +67,8 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   };
 
   if (plan.input.hints.scaling === "standby") status.isExclusive = true;
-  if (plan.retry) status.waiting = route.attempts.waiting(connection?.input?.waiting);
+  const stored = connection?.input?.waiting ?? route.closed?.input?.waiting;
+  if (plan.retry && (stored || !plan.retry.store)) status.waiting = route.attempts.waiting(stored);
   if (!route.hasEnded) status.lag = lagOf(route);
   if (lag.latency.count > 0) status.latency = lag.latency;
   if (route.startedAt !== undefined) status.startedAt = route.startedAt;

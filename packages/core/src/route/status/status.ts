@@ -100,7 +100,7 @@ export interface RouteStatus {
   readonly reconnects: number;
   /** How often the route has retried a message after a transient failure. */
   readonly retries?: number;
-  /** Set if the route has `retry`. It includes the stored messages, which all replicas report. */
+  /** Set if the route has `retry`, once it has seen its store. All replicas report the stored messages, as they last saw them. */
   readonly waiting?: Waiting;
   readonly startedAt?: number;
   readonly inFlight: { readonly batches: number; readonly bytes: number };
