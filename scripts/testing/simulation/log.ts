@@ -151,8 +151,7 @@ export class SimulatedLog extends SimulatedSource {
     member.unsettled += 1;
 
     const commit: Delivery["commit"] = async (dispositions) => {
-      const nacked = entries.filter((_, index) => dispositions?.[index]?.type === "nack");
-      member.process.log(`settles ${idsOf(entries)} with ${nacked.length} nacks`);
+      this.settle(member.process, entries, dispositions);
       member.unsettled -= 1;
       for (const [index, { assignment, offset }] of records.entries()) {
         if (dispositions?.[index]?.type === "nack") assignment.next = Math.min(assignment.next, offset);

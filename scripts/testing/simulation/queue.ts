@@ -36,8 +36,7 @@ export class SimulatedQueue extends SimulatedSource {
         return {
           batch: this.batchFrom(entries),
           commit: async (dispositions) => {
-            const nacked = entries.filter((_, index) => dispositions?.[index]?.type === "nack");
-            process.log(`settles ${idsOf(entries)} with ${nacked.length} nacks`);
+            const nacked = this.settle(process, entries, dispositions);
             for (const entry of entries) held.delete(entry);
             this.unacked -= entries.length - nacked.length;
             this.enqueue(nacked);

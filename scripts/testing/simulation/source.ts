@@ -2,6 +2,7 @@ import {
   batchOf,
   type Consumer,
   type Delivery,
+  type Disposition,
   EMPTY_DELIVERY,
   endOfInput,
   type InputCapabilities,
@@ -28,6 +29,8 @@ export interface SourceSettings {
   readonly partitions: number;
   readonly commitLagMs: number;
   messageOf(id: number): Message;
+  /** Called when a route acknowledges a message, even if the broker then ignores that. */
+  onAck?(id: number): void;
 }
 
 /** The side of a broker that serves one connection. */
@@ -92,6 +95,18 @@ export abstract class SimulatedSource {
         wake();
       },
     };
+  }
+
+  /** Reports the acknowledged entries of a delivery, and returns the nacked ones. */
+  protected settle(
+    process: Process,
+    entries: readonly Entry[],
+    dispositions: readonly Disposition[] | undefined,
+  ): Entry[] {
+    const nacked = entries.filter((_, index) => dispositions?.[index]?.type === "nack");
+    process.log(`settles ${idsOf(entries)}${nacked.length > 0 ? `, and nacks ${idsOf(nacked)}` : ""}`);
+    for (const entry of entries) if (!nacked.includes(entry)) this.settings.onAck?.(entry.id);
+    return nacked;
   }
 
   protected batchFrom(entries: readonly Entry[]): MessageBatch {

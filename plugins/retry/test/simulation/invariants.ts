@@ -127,6 +127,14 @@ export class Invariants {
     for (const ms of delays) if (ms <= MEMORY_MS) this.busyUntil = Math.max(this.busyUntil, world.time + ms);
   }
 
+  /** A row's due time binds the route too, even if `failed` could not tell that its failure counts. */
+  stored(rows: readonly Row[]): void {
+    for (const { id, dueAt } of rows) {
+      const history = this.histories[id]!;
+      history.notBefore = Math.max(history.notBefore, dueAt);
+    }
+  }
+
   /** Records an overload of a target that has accepted another message since this one last failed there. */
   overloadedBesideSuccess({ id }: Payload): void {
     this.histories[id]!.overloads += 1;
@@ -202,26 +210,39 @@ export class Invariants {
     return !this.scenario.hasDeadLetter && failures === Infinity && !isInvalid;
   }
 
-  /** Checks that nothing is lost, and that each key is at its newest version. @param rows Those that stay for good. */
-  checkEnd(rows: readonly Row[]): void {
+  /**
+   * Checks that each key is at its newest version, or will be when its rows are finished. Call it whenever the source is empty and
+   * nothing is in flight, because a later version would hide a wrong one.
+   */
+  checkNewest(rows: readonly Row[]): void {
     const { world, histories, target } = this;
-    const stored = new Set(rows.map(({ id }) => id));
-    if (stored.size > 0) world.reached.add("kept message");
+    if (!this.keepsOrder) return;
 
-    for (const history of histories) {
-      const { id, key } = history.version;
-      world.check(isFinished(history) || stored.has(id), `#${id} is lost`);
-      if (key === undefined || !this.keepsOrder) continue;
+    for (const { version, parts } of histories) {
+      const { id, key, arrival } = version;
+      if (key === undefined || arrival >= world.time) continue;
 
-      // A version that is behind one that always fails cannot succeed, even if a sink has once written it out of turn.
-      const isBlocked = [...history.earlier, history].some((one) => !isFinished(one));
-      const part = history.parts.findLastIndex(({ writes, letters }) => writes > 0 && letters === 0);
-      if (isBlocked || part < 0) continue;
+      const row = rows.findLast((one) => one.key === key);
+      const part = parts.findLastIndex(({ writes, letters }) => writes > 0 && letters === 0);
+      if (row) world.check(row.id >= id, `the last row of ${key} is #${row.id}, and not #${id}`);
+      if (row || part < 0) continue;
 
       const last = target.get(key)!;
       const isNewest = last.id > id || (last.id === id && last.part >= part);
       world.check(isNewest, `${key} ends at #${last.id}.${last.part}, and not at #${id}.${part}`);
     }
+  }
+
+  /** Checks that nothing is lost. @param rows Those that stay for good. */
+  checkEnd(rows: readonly Row[]): void {
+    if (rows.length > 0) this.world.reached.add("kept message");
+    for (const { version } of this.histories) this.checkSafe(version.id, rows, "is lost");
+    this.checkNewest(rows);
+  }
+
+  /** Checks that a message is finished or stored. */
+  checkSafe(id: number, rows: readonly Row[], otherwise: string): void {
+    this.world.check(isFinished(this.histories[id]!) || rows.some((row) => row.id === id), `#${id} ${otherwise}`);
   }
 
   /**

@@ -61,6 +61,8 @@ export interface Scenario {
   /** `undefined` for the default, which is one more than there are delays. */
   readonly maxAttempts: number | undefined;
   readonly hasDeadLetter: boolean;
+  /** The messages have few keys, and many of them fail. */
+  readonly isContended: boolean;
   readonly batchSize: number;
   readonly maxLatencyMs: number;
   /** From this time on, the replicas run as repeated drains. */
@@ -85,6 +87,30 @@ const ZOMBIE: Partial<Scenario> = {
   faultRate: 0.025,
   focus: "handler",
   maxFaultMs: 40_000,
+};
+
+/** Makes it likely that a replica loses its partitions while it stores a message. */
+const HANDOVER: Partial<Scenario> = {
+  replicas: 2,
+  drainsFrom: Infinity,
+  faults: ["lost rebalance", "lost rebalance", "rebalance"],
+  faultRate: 0.015,
+  focus: "store",
+  maxFaultMs: 3000,
+};
+
+/** Makes it likely that a message goes back to its queue while a later one of its key is finished or postponed. */
+const RETURNS: Partial<Scenario> = {
+  replicas: 1,
+  handler: "single",
+  delaysMs: [11_000],
+  maxAttempts: undefined,
+  isContended: true,
+  batchSize: 100,
+  faults: ["stop", "outage"],
+  faultRate: 0.025,
+  focus: "target",
+  maxFaultMs: 3000,
 };
 
 export function chooseScenario(random: Random): Scenario {
@@ -116,6 +142,7 @@ export function chooseScenario(random: Random): Scenario {
     delaysMs,
     maxAttempts: random() < 0.3 ? integer(random, fewestAttempts, delaysMs.length + 2) : undefined,
     hasDeadLetter,
+    isContended: random() < 0.2,
     batchSize: pick(random, [1, 3, 100]),
     maxLatencyMs: pick(random, [2, 20, 60]),
     drainsFrom,
@@ -125,7 +152,8 @@ export function chooseScenario(random: Random): Scenario {
     // The longest exceeds the 30 seconds of a claim.
     maxFaultMs: pick(random, [3000, 12_000, 12_000, 40_000]),
   };
-  return source === "log" && !isCalm && random() < 0.15 ? { ...scenario, ...ZOMBIE } : scenario;
+  if (isCalm || key === "none") return scenario;
+  return { ...scenario, ...pick(random, source === "log" ? [{}, {}, {}, ZOMBIE, HANDOVER, HANDOVER] : [{}, RETURNS]) };
 }
 
 /** Returns bursts of messages with idle periods between them, in order of arrival. */
@@ -136,14 +164,14 @@ export function chooseVersions(random: Random, scenario: Scenario): Version[] {
   if (hasLookup) stages.push("lookup");
 
   const versions: Version[] = [];
-  const keys = integer(random, 2, 5);
-  let failing = integer(random, 1, 5);
+  const keys = scenario.isContended ? 2 : integer(random, 2, 5);
+  let failing = scenario.isContended ? 8 : integer(random, 1, 5);
   for (let arrival = FIRST_ARRIVAL_MS; arrival < ARRIVALS_MS; arrival += pick(random, [500, 4000, 11_000, 12_000])) {
     for (let left = integer(random, 1, 8); left > 0; left--) {
       const keyIndex = integer(random, 0, keys - 1);
       const hasKey = keySource !== "none" && (keySource !== "source" || random() < 0.9);
       const parts = splits ? integer(random, 1, 3) : 1;
-      const fails = random() < 0.3 && failing-- > 0;
+      const fails = random() < (scenario.isContended ? 0.5 : 0.3) && failing-- > 0;
       const isInvalid = fails && random() < 0.15;
       const failures = pick(random, [1, 1, delaysMs.length, delaysMs.length, delaysMs.length + 1, Infinity]);
       versions.push({

@@ -62,11 +62,15 @@ class Simulation {
     this.world = world;
     this.scenario = scenario;
     this.versions = chooseVersions(world.random, scenario);
-    this.table = new Table(world);
+    this.table = new Table(world, (rows) => this.invariants.stored(rows));
     this.invariants = new Invariants(world, scenario, this.versions);
 
     const Source = scenario.source === "log" ? ExclusiveLog : SimulatedQueue;
-    this.source = new Source(world, { ...scenario, messageOf: (id) => messageOf(this.versions[id]!) });
+    this.source = new Source(world, {
+      ...scenario,
+      messageOf: (id) => messageOf(this.versions[id]!),
+      onAck: (id) => this.invariants.checkSafe(id, this.table.rows, "is acknowledged, but neither finished nor stored"),
+    });
     for (const version of this.versions) world.timer(version.arrival, () => this.source.append(version));
 
     // The change to drains is a stop.
@@ -86,7 +90,7 @@ class Simulation {
     for (let replica = 0; replica < scenario.replicas; replica++) replicas.startLater(0);
     // Drains that join and leave a group rebalance it.
     if (scenario.drainsFrom === 0 && scenario.replicas > 1) invariants.faulted();
-    if (scenario.drainsFrom === Infinity) this.checkProgressLater();
+    this.checkLater();
 
     await world.advance(versions.at(-1)!.arrival + 1);
     await world.runUntil("all messages are finished", RECOVERY_MS, () => this.isAtRest);
@@ -111,11 +115,16 @@ class Simulation {
     });
   }
 
-  private checkProgressLater(): void {
-    this.world.timer(CHECK_MS, () => {
-      if (!this.invariants.isCalm || !this.replicas.restarts) return;
-      this.invariants.checkProgress(this.source.backlog().messages, this.table.rows);
-      this.checkProgressLater();
+  private checkLater(): void {
+    const { world, scenario, source, table, invariants, replicas } = this;
+    world.timer(CHECK_MS, () => {
+      if (!replicas.restarts) return;
+
+      const { messages } = source.backlog();
+      if (scenario.drainsFrom === Infinity) invariants.checkProgress(messages, table.rows);
+      if (messages === 0 && replicas.routes.values().every((route) => route.status().accounting.inFlight === 0))
+        invariants.checkNewest(table.rows);
+      this.checkLater();
     });
   }
 

@@ -22,9 +22,11 @@ export class Table {
   /** As of the latest commit. Each head comes before its followers. */
   rows: readonly Row[] = [];
   private readonly world: World;
+  private readonly onWrite: (rows: readonly Row[]) => void;
 
-  constructor(world: World) {
+  constructor(world: World, onWrite: (rows: readonly Row[]) => void) {
     this.world = world;
+    this.onWrite = onWrite;
     this.store = new SimulatedStore(world, { readsWithoutLock: true, onWrite: (process) => this.inspect(process) });
   }
 
@@ -59,6 +61,7 @@ export class Table {
     }
     if (rows.length > 0) world.reached.add("stored message");
     this.rows = rows;
+    this.onWrite(rows);
   }
 }
 
