@@ -61,6 +61,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The backlog of route {{ $labels.route }} keeps growing"
+      # Without dead_letter, a message that always fails is retried forever. Raise the limit if your delays total over a day.
+      - alert: MqbMessagesWaitLong
+        expr: |
+          max by (job, route) (
+            mqb_route_oldest_waiting_age_seconds
+            unless on (job, instance, route) mqb_route_role{role="paused"} == 1
+          ) > 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A message of route {{ $labels.route }} has waited for a successful retry for over a day"
       # A paused route fills the server's disk too.
       - alert: MqbRetainedBytes
         expr: max by (job, route) (mqb_route_retained_bytes) > 2 ^ 30
