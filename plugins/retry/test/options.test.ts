@@ -8,7 +8,7 @@ import plugin from "../src/index.ts";
 
 const STORED = { after: ["1s", "1h"], store: "sqlite:retry.db" };
 const REPLACES = { idempotent: { key: ["payload:id"], values: ["payload"] } } as const;
-const [consumer, publisher] = [new ScriptedConsumer([]), new CollectingPublisher()];
+const [consumer, publisher] = [new ScriptedConsumer(), new CollectingPublisher()];
 const fakes = fakePlugin({
   log: { consumer, input: { redelivery: "durable", orderKeys: ["log_key"] } },
   queue: { consumer, input: { redelivery: "durable", orderedCommit: false } },

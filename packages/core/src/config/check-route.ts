@@ -76,7 +76,7 @@ export interface RetryPlanner {
   /** @returns The input too, because a store adds a middleware to it. `undefined` after an error. */
   plan(route: RetryRoute, problems: Problems): { readonly retry: RetryPlan; readonly input: ResolvedInput } | undefined;
   /** Reports what `retry` cannot be combined with. */
-  check(plan: RoutePlan, retry: RetryPlan, problems: Problems): void;
+  check(plan: RoutePlan, problems: Problems): void;
 }
 
 const NO_REFERENCES: References = { get: () => undefined, names: () => [] };
@@ -107,7 +107,7 @@ function planOf(
   const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
   const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
   const source = resolveInput(raw["input"], scope, problems.at("input"));
-  const planner = raw["retry"] == null ? undefined : retryPlanner(known.registry, problems.at("retry"));
+  const planner = retryPlanner(raw["retry"], known.registry, problems.at("retry"));
   const unplanned = source && { name, raw, input: source, handler: written, registry: known.registry };
   const { input = source, retry } = (unplanned && planner?.plan(unplanned, problems.at("retry"))) ?? {};
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
@@ -140,9 +140,8 @@ function planOf(
     if (isSink && "type" in component) sinks.push({ endpoint: component, flow });
     if (!("type" in component) && component.effects?.storesPositions && flow.hasPositions) steps.push(component);
   });
-  const [handlerKey, retryKey] = [written?.key, retry?.key].map((key) => (typeof key === "string" ? key : ""));
-  checkKeyReferences(handlerKey!, input.scheme, received, problems.at("handler", "key"));
-  checkKeyReferences(retryKey!, input.scheme, received, problems.at("retry", "key"));
+  checkKeyReferences(written?.key, input.scheme, received, problems.at("handler", "key"));
+  checkKeyReferences(retry?.key, input.scheme, received, problems.at("retry", "key"));
   const storedPositions = checkStoredPositions({ input, output, requiredDelivery }, sinks, steps, problems);
   const guarantee = inferGuarantee(input, output, sinks);
   if (requiredDelivery && isWeaker(guarantee.level, requiredDelivery)) {
@@ -154,7 +153,7 @@ function planOf(
   const needsEveryMessage = output.output.appliesChanges || load || input.input.keepsOrder;
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
   const usesSourceMetadata =
-    endpoints.some(referencesSourceMetadata) || `${handlerKey}${retryKey}`.includes(SOURCE_PREFIX);
+    endpoints.some(referencesSourceMetadata) || [written?.key, retry?.key].some(readsSourceMetadata);
   const positions = output.output.requiresPositions !== undefined || usesSourceMetadata;
   const hasResponse = output.output.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
   const responds = input.input.replies && hasResponse;
@@ -178,11 +177,14 @@ function planOf(
     retry,
   };
   const plan = { ...route, delivery: deliveryPolicy(route) };
-  if (retry) planner!.check(plan, retry, problems.at("retry"));
+  planner?.check(plan, problems.at("retry"));
   return plan;
 }
 
-function retryPlanner(registry: Registry, problems: Problems): RetryPlanner | undefined {
+const readsSourceMetadata = (key: unknown): boolean => typeof key === "string" && key.includes(SOURCE_PREFIX);
+
+function retryPlanner(written: unknown, registry: Registry, problems: Problems): RetryPlanner | undefined {
+  if (written == null) return undefined;
   const planner = registry.service("retry") as RetryPlanner | undefined;
   return planner ?? problems.error("MQB_CONFIG_VALUE", '"retry" needs the plugin @mqb/standard');
 }

@@ -33,10 +33,10 @@ export function checkMetadataReferences(input: string, problems: Problems): Flow
 }
 
 /** Reports the metadata that the key of a handler needs and no message can have. All messages would share one key. */
-export function checkKeyReferences(template: string, input: string, flow: MessageFlow, problems: Problems): void {
-  for (const [, selector] of template.matchAll(METADATA_TOKEN)) {
+export function checkKeyReferences(written: unknown, input: string, flow: MessageFlow, problems: Problems): void {
+  for (const [, selector] of typeof written === "string" ? written.matchAll(METADATA_TOKEN) : []) {
     const key = selector!.trim();
-    if (!flow.mayHave(key)) reportMissing("the handler's key", key, { input, flow }, problems);
+    if (!flow.mayHave(key)) reportMissing(`the ${problems.path[0]}'s key`, key, { input, flow }, problems);
   }
 }
 

@@ -4,8 +4,9 @@ import { keyTemplate } from "../keys.ts";
 type Refusal = readonly [message: string, hint: string];
 
 /** Reports the first thing in a route that its `retry` cannot be combined with. */
-export function checkCombinations(plan: RoutePlan, retry: RetryPlan, problems: Problems): void {
-  const refusal = ofDelays(plan) ?? ofKey(plan, retry) ?? ofStore(plan, retry);
+export function checkCombinations(plan: RoutePlan, problems: Problems): void {
+  const { retry } = plan;
+  const refusal = retry && (ofDelays(plan) ?? ofKey(plan, retry) ?? ofStore(plan, retry));
   if (refusal) problems.error("MQB_CONFIG_VALUE", ...refusal);
 }
 
@@ -64,7 +65,7 @@ function ofStore({ output, order }: RoutePlan, { store, key }: RetryPlan): Refus
 }
 
 function needsPositions({ output, children }: RoutePlan["output"]["children"][number]): boolean {
-  const isKeyedByPosition = output?.idempotent && output.idempotent.key.includes("position");
+  const isKeyedByPosition = output?.idempotent?.key.includes("position") && !output.storesPositions;
   const isRequired = output?.requiresPositions !== undefined || output?.storesPositions?.requiredBy !== undefined;
-  return isRequired || (isKeyedByPosition && !output.storesPositions) || children.some(needsPositions);
+  return isRequired || isKeyedByPosition || children.some(needsPositions);
 }

@@ -16,8 +16,8 @@ import {
   type History,
   MAX_REQUESTED_DELAY_MS,
   mayRetry,
-  POSTPONE,
 } from "./decide.ts";
+import { POSTPONE } from "./interpret.ts";
 
 const UNHEALTHY_FAILURES = 3;
 /** The least time between two warnings, even for a new cause, because each message can fail with its own error. */

@@ -41,7 +41,6 @@ export const BROKEN_TARGET = { suspect: 3, inARow: 100, intervalMs: 60_000 };
 /** A change event that the sink was not told to apply. Dropping it by default would lose a whole change stream. */
 const UNAPPLIED_CHANGE_CODES: readonly unknown[] = ["MQB_CHANGE_NOT_ENABLED", "MQB_CHANGE_NOT_APPENDED"];
 
-export const POSTPONE: Verdict = { message: "postpone", route: "continue" };
 const DEAD_LETTER: Verdict = { message: "dead_letter", route: "continue" };
 
 /** One failure of one message. */

@@ -8,6 +8,7 @@ import type { ConnectionEnd, Ending } from "../state/phase.ts";
 import { type Advice, stopError } from "./advice.ts";
 import { decide, failureOf } from "./decide.ts";
 
+export const POSTPONE: Verdict = { message: "postpone", route: "continue" };
 export type Success = Exclude<Outcome, { type: "failed" }>;
 
 /** A message that a send has not delivered. */

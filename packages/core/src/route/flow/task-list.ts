@@ -6,9 +6,9 @@ import type { Message } from "../../message/message.ts";
 import type { Ticket } from "../../message/position.ts";
 import type { Wakeup } from "../../util/async.ts";
 import type { RetriedMessage } from "../failure/attempts.ts";
-import { POSTPONE } from "../failure/decide.ts";
 import {
   endingError,
+  POSTPONE,
   type SendFailure,
   type SendOutcome,
   type Success,
