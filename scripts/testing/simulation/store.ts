@@ -45,8 +45,8 @@ interface Lock {
 }
 
 export interface StoreSettings {
-  /** A query outside a transaction does not wait for the lock, and sees what is committed. */
-  readonly readsWithoutLock?: boolean;
+  /** A transaction takes a step before it has the lock. A query outside one takes no lock, and sees what is committed. */
+  readonly hasUnlockedSteps?: boolean;
   /** Called after each commit that has inserted or deleted rows. */
   onWrite(process: Process): void;
 }
@@ -77,7 +77,7 @@ export class SimulatedStore {
       target: "the simulated store",
       describe: async () => undefined,
       execute: (sql, values) =>
-        this.settings.readsWithoutLock && isQuery(sql)
+        this.settings.hasUnlockedSteps && isQuery(sql)
           ? this.read(process, sql, values)
           : this.transaction(process, (execute) => execute(sql, values)),
       transaction: (work) => this.transaction(process, work),
@@ -96,6 +96,8 @@ export class SimulatedStore {
   }
 
   private async transaction<T>(process: Process, work: (execute: SqlDatabase["execute"]) => Promise<T>): Promise<T> {
+    if (this.settings.hasUnlockedSteps) await process.step("store", true);
+
     const { promise: granted, resolve: grant } = Promise.withResolvers<void>();
     const lock = { process, grant };
     if (this.locks.push(lock) === 1) this.begin();

@@ -34,6 +34,8 @@ interface History {
 
 /** The content of the target and of the dead letters, and what `retry` promises about them. */
 export class Invariants {
+  /** When a message has last failed in each process. */
+  readonly failedAt = new Map<Process, number>();
   private readonly world: World;
   private readonly scenario: Scenario;
   private readonly maxAttempts: number;
@@ -109,6 +111,7 @@ export class Invariants {
     const { version, parts } = history;
     process.log(`fails #${id} in the ${version.stage}`);
     history.failures += 1;
+    this.failedAt.set(process, world.time);
     for (const part of parts) part.mayRepeat ||= isDone(part);
 
     if (version.isInvalid) {

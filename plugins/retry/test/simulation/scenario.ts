@@ -94,7 +94,8 @@ const HANDOVER: Partial<Scenario> = {
   replicas: 2,
   drainsFrom: Infinity,
   faults: ["lost rebalance", "lost rebalance", "rebalance"],
-  faultRate: 0.015,
+  isContended: true,
+  faultRate: 0.002,
   focus: "store",
   maxFaultMs: 3000,
 };

@@ -135,8 +135,21 @@ class Simulation {
       process.isDead = true;
     }
 
-    const rate = scenario.faultRate * (isRoutine ? 0.03 : service === scenario.focus ? 5 : 1);
-    if (scenario.faults.length > 0 && world.time < ACTIVE_MS && world.random() < rate) this.inject(process, service);
+    if (
+      scenario.faults.length > 0 &&
+      world.time < ACTIVE_MS &&
+      world.random() < this.faultRate(process, service, isRoutine)
+    )
+      this.inject(process, service);
+  }
+
+  private faultRate(process: Process, service: Service, isRoutine: boolean): number {
+    const { world, scenario, invariants } = this;
+    // The moment in which a failed message is stored is too short for a random fault to hit it.
+    const isStoring =
+      service === "store" && world.time <= (invariants.failedAt.get(process) ?? -Infinity) + 3 * scenario.maxLatencyMs;
+    if (isStoring && scenario.focus === "store") return 0.15;
+    return scenario.faultRate * (isRoutine ? 0.03 : service === scenario.focus ? 5 : 1);
   }
 
   private inject(process: Process, service: Service): void {
@@ -161,7 +174,7 @@ class Simulation {
     else if (fault === "rebalance") source.rebalance();
     else if (source instanceof ExclusiveLog) {
       // The step is still on its way while the next owner begins.
-      process.hangMs = pick(world.random, [0, Math.min(ms, 3000)]);
+      process.hangMs = pick(world.random, [0, 1000, 3000]);
       source.expel(process);
     }
     if (fault === "crash" && source instanceof ExclusiveLog) source.evictLater(process);

@@ -27,7 +27,7 @@ export class Table {
   constructor(world: World, onWrite: (rows: readonly Row[]) => void) {
     this.world = world;
     this.onWrite = onWrite;
-    this.store = new SimulatedStore(world, { readsWithoutLock: true, onWrite: (process) => this.inspect(process) });
+    this.store = new SimulatedStore(world, { hasUnlockedSteps: true, onWrite: (process) => this.inspect(process) });
   }
 
   private inspect(process: Process): void {
