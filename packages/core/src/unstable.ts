@@ -25,7 +25,7 @@ export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
-export { configuredKey, sourceKey } from "./config/check-handler.ts";
+export { configuredKey, orderKeyReader } from "./config/check-handler.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
 export type { RetryPlanner, RetryRoute, RoutePlan } from "./config/check-route.ts";
 export { Problems } from "./config/problems.ts";

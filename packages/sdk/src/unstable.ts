@@ -182,7 +182,7 @@ export {
   type RetryPlanner,
   type RetryRoute,
   type RoutePlan,
-  sourceKey,
+  orderKeyReader,
   toEnvelope,
   validate,
 } from "@mqb/core/unstable";

@@ -6,16 +6,19 @@ import {
   type MessageBatch,
   type MiddlewareContext,
   NACK,
+  sessionKey,
 } from "@mqb/sdk";
 import { type KeyReader, toEnvelope } from "@mqb/sdk/unstable";
 import { Holds } from "./holds.ts";
 import { type Arrival, append } from "./queues.ts";
-import { headId, storable } from "./rows.ts";
+import { headId, MISSING_KEY, storable } from "./rows.ts";
 import type { Store } from "./store.ts";
 import { Tickets } from "./tickets.ts";
 
 /** Reading pauses while this much is diverted and not stored. The route does not count those messages as in flight. */
 const MAX_UNSTORED = { messages: 4096, bytes: 16 * 1024 * 1024 };
+
+const HAS_WARNED = sessionKey("retry has warned of a missing key");
 
 /** A delivery of the source, from its admission to its commit. */
 interface Admitted {
@@ -80,10 +83,7 @@ export class Intake {
     const first = this.admitted;
     this.admitted += batch.length;
 
-    const tickets = new Tickets(
-      { batch, first, holds: this.toStore, keyAt: this.keysOf(batch), attemptsAt: () => 0 },
-      this.context,
-    );
+    const tickets = new Tickets({ batch, first, holds: this.toStore, keyAt: this.keysOf(batch) }, this.context);
     await this.holdWaitingKeys(batch, tickets, lost);
 
     const passed = this.divert(batch, tickets, lost);
@@ -180,10 +180,11 @@ export class Intake {
 
     const dispositions = new Array<Disposition>(length).fill(this.isLost(lost) ? NACK : ACK);
     for (const [at, index] of passed.entries()) dispositions[index] = ofRoute?.[at] ?? ACK;
+    this.followReturned(tickets, dispositions);
 
-    const waiting = this.followReturned(tickets, dispositions).filter((index) => tickets.mustWait(index));
-    const hasDueRow = waiting.length > 0 && (await this.storeAll(admitted, waiting));
-    if (hasDueRow === undefined) {
+    const waiting = [...dispositions.keys()].filter((at) => dispositions[at]!.type !== "nack" && tickets.mustWait(at));
+    const result = waiting.length > 0 ? await this.storeAll(admitted, waiting) : undefined;
+    if (result === "lost") {
       for (const index of waiting) dispositions[index] = NACK;
       this.followReturned(tickets, dispositions);
     }
@@ -191,29 +192,30 @@ export class Intake {
     for (const holds of [this.toStore, this.toSource]) holds.committed(tickets.source.first + length - 1);
     admitted.isAcked = dispositions.every((disposition) => disposition === ACK);
     await delivery.commit(admitted.isAcked ? undefined : dispositions);
-    return hasDueRow === true;
+    return result === "due";
   }
 
-  /** Nacks the messages behind a nacked one of their key. Returns the indices of those that are not nacked. */
-  private followReturned({ source }: Tickets, dispositions: Disposition[]): number[] {
-    const kept: number[] = [];
+  /** Nacks the messages behind a nacked one of their key. */
+  private followReturned({ source }: Tickets, dispositions: Disposition[]): void {
+    if (!this.mayReturn) return;
+
     for (const [index, { type }] of dispositions.entries()) {
       const number = source.first + index;
-      const key = this.mayReturn && (type === "nack" || !this.toSource.isEmpty) ? source.keyAt(index) : undefined;
+      const key = type === "nack" || !this.toSource.isEmpty ? source.keyAt(index) : undefined;
+      if (key === undefined) continue;
 
       // A message that follows does not extend the hold, or its redelivery would be nacked again, without end.
-      if (this.toSource.covers(key, number)) dispositions[index] = type === "nack" ? dispositions[index]! : NACK;
-      else if (type !== "nack") kept.push(index);
-      else if (key !== undefined) this.toSource.add(key, number, this.admitted - 1);
+      const follows = this.toSource.covers(key, number);
+      if (follows && type !== "nack") dispositions[index] = NACK;
+      if (!follows && type === "nack") this.toSource.add(key, number, this.admitted - 1);
     }
-    return kept;
   }
 
-  /** Returns whether a row is due at once, or `undefined` if nothing was stored, because the messages have a new owner. */
+  /** Returns `due` if a new row is due at once, and `lost` if nothing was stored, because the messages have a new owner. */
   private async storeAll(
     { delivery: { batch }, tickets, lost }: Admitted,
     indices: readonly number[],
-  ): Promise<boolean | undefined> {
+  ): Promise<"stored" | "due" | "lost"> {
     const { first, keyAt } = tickets.source;
     const arrivals = indices.map(
       (index): Arrival => ({
@@ -225,14 +227,22 @@ export class Intake {
     );
 
     // The new owner may already have finished newer messages of these keys, which a stored one would overwrite.
-    const hasDueRow = await this.store.transaction(async (transaction) =>
-      this.isLost(lost) ? undefined : await append(transaction, arrivals),
-    );
-    if (hasDueRow === undefined) return undefined;
+    const result = await this.store.transaction(async (transaction) => {
+      if (this.isLost(lost)) return "lost";
+      return (await append(transaction, arrivals)) ? "due" : "stored";
+    });
+    if (result === "lost") return result;
+
+    if (arrivals.some(({ key }) => key === MISSING_KEY) && this.context.session.first(HAS_WARNED)) {
+      const hint = "check the spelling of the key, and that no step removes that field";
+      this.context.log.warn("a waiting message lacks the route's key, so all that lack it wait behind each other", {
+        hint,
+      });
+    }
 
     // The queries of the batches that have been admitted so far may have missed the new rows.
     for (const [at, { key }] of arrivals.entries())
       if (key !== undefined) this.toStore.add(key, first + indices[at]!, this.admitted - 1);
-    return hasDueRow;
+    return result;
   }
 }

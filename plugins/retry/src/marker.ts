@@ -43,8 +43,12 @@ export class Marker {
   async update(hasRows: boolean): Promise<void> {
     if (hasRows === this.exists) return;
 
-    this.exists = hasRows;
-    await (hasRows ? this.write() : rm(this.path)).catch(() => {});
+    try {
+      await (hasRows ? this.write() : rm(this.path, { force: true }));
+      this.exists = hasRows;
+    } catch {
+      // The next update tries again.
+    }
   }
 
   private async write(): Promise<void> {

@@ -7,7 +7,7 @@ import { asFollower, asHead, FOLLOWS, followersOf, loneId, type WaitingRow, type
 const MAX_LENGTH = 4 * 1024 * 1024;
 
 /** What a failed attempt changes in a row. */
-export type Postponement = Pick<WaitingRow, "due_at" | "attempts" | "last_error">;
+export type Postponement = Pick<WaitingRow, "due_at" | "attempts" | "last_error" | "was_overloaded">;
 
 /** A message of the source that must wait. */
 export interface Arrival extends Pick<WaitingRow, "location" | "message"> {
@@ -29,7 +29,7 @@ export interface ChainResult {
   readonly postponements: readonly (Postponement | undefined)[];
 }
 
-const UNTRIED: Postponement = { due_at: 0, attempts: 0, last_error: "" };
+const UNTRIED: Postponement = { due_at: 0, attempts: 0, last_error: "", was_overloaded: 0 };
 
 /** Stores messages behind the rows of their keys. Returns whether one of them is due at once. */
 export async function append(transaction: WaitingTransaction, arrivals: readonly Arrival[]): Promise<boolean> {
@@ -104,18 +104,19 @@ export async function settle(transaction: WaitingTransaction, results: readonly 
     if (!head || !transaction.holdsClaim(head) || head.seq !== chain[0]!.seq) continue;
 
     const rows = [head, ...chain.slice(1)].map((row, index) => ({ ...row, ...postponements[index] }));
-    const hasMore = finished === rows.length && head.followers >= finished;
-    const [next] = hasMore ? await followersOf(transaction, head.id, 1, rows.at(-1)!.id) : rows.slice(finished);
+    const [done, kept] = [rows.slice(0, finished), rows.slice(finished)];
+    const hasUnclaimed = head.followers >= rows.length;
+    const [next] =
+      kept.length === 0 && hasUnclaimed ? await followersOf(transaction, head.id, 1, rows.at(-1)!.id) : kept;
 
-    header.rows -= finished;
-    deleted.push(...rows.slice(next ? 1 : 0, finished).map(({ id }) => id));
+    header.rows -= done.length;
+    // The next row replaces the head, so it gives up its own id, and the head's stays in use.
+    const unused = next ? [...done, next].slice(1) : done;
+    deleted.push(...unused.map(({ id }) => id));
     if (!next) continue;
 
-    if (finished > 0) deleted.push(next.id);
-    changed.push(
-      asHead(next, head.followers - finished),
-      ...rows.filter((_, at) => at > finished && postponements[at]),
-    );
+    const failedFollowers = kept.filter((_, at) => at > 0 && postponements[finished + at]);
+    changed.push(asHead(next, head.followers - done.length), ...failedFollowers);
     isDue ||= next.due_at <= now;
   }
 

@@ -6,7 +6,7 @@ import { Holds } from "./holds.ts";
 import { type Chain, type ChainResult, claim, recount, settle } from "./queues.ts";
 import type { WaitingRow } from "./rows.ts";
 import type { Store } from "./store.ts";
-import { Tickets } from "./tickets.ts";
+import { type History, Tickets } from "./tickets.ts";
 
 /** Rows that an operator has deleted are noticed within this time. Counting reads a whole index. */
 const RECOUNT_MS = 60_000;
@@ -40,12 +40,12 @@ export class Redelivery implements DueRows {
     const recounts = clock.monotonic() >= this.recountAt;
     if (recounts) this.recountAt = clock.monotonic() + RECOUNT_MS;
 
-    const [chains, hasLapsed] = await store.transaction(async (transaction) => {
+    const [chains, hasLapsed, { passedSeq }] = await store.transaction(async (transaction) => {
       if (recounts) await recount(transaction);
       const time = session.get(DRAINED_AT) ?? transaction.now;
-      return [await claim(transaction, time, max), store.watchClaims(transaction)] as const;
+      return [await claim(transaction, time, max), store.watchClaims(transaction), transaction.header] as const;
     });
-    return chains.length > 0 ? this.deliver(chains, hasLapsed) : undefined;
+    return chains.length > 0 ? this.deliver(chains, passedSeq, hasLapsed) : undefined;
   }
 
   async finish(): Promise<boolean> {
@@ -55,14 +55,17 @@ export class Redelivery implements DueRows {
   }
 
   /** No message starts once the claim has lapsed, because it could overwrite newer ones that another replica has finished. */
-  private deliver(chains: readonly Chain[], hasLapsed: () => boolean): Delivery {
+  private deliver(chains: readonly Chain[], passedSeq: number, hasLapsed: () => boolean): Delivery {
     const rows = chains.flat();
     const batch = batchOf(rows.map((row) => this.decode(row)));
     batch.locate = (index) => rows[index]!.location || `message ${batch.id(index)}`;
 
     const keyAt = (index: number): string => rows[index]!.message_key;
-    const attemptsAt = (index: number): number => rows[index]!.attempts;
-    const tickets = new Tickets({ batch, first: 0, holds: new Holds(), keyAt, attemptsAt, hasLapsed }, this.context);
+    const historyAt = (index: number): History => {
+      const { attempts, seq, was_overloaded } = rows[index]!;
+      return { attempts, wasPassed: seq <= passedSeq, overloadsAlone: was_overloaded === 1 };
+    };
+    const tickets = new Tickets({ batch, first: 0, holds: new Holds(), keyAt, historyAt, hasLapsed }, this.context);
     tickets.attach(batch);
 
     this.context.accounting.receive(batch.length);

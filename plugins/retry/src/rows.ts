@@ -17,6 +17,8 @@ export interface WaitingRow extends DueRow {
   readonly stored_at: number;
   readonly attempts: number;
   readonly last_error: string;
+  /** 1 if the latest failure was an overload of the server that other messages did not meet. */
+  readonly was_overloaded: number;
   /** For a head: how many rows are behind it. It is too high after an operator has deleted some. */
   followers: number;
   /** Names the message in logs and dead letters. */
@@ -33,6 +35,8 @@ export interface Header {
   rows: number;
   /** The `seq` of the newest row. */
   seq: number;
+  /** What `seq` was when a route had last delivered a message. */
+  passedSeq: number;
   /** The length of the longest `message` since the table was last empty. */
   longest: number;
 }
@@ -49,17 +53,20 @@ export const LAYOUT: DueLayout<WaitingRow, Header> = {
     stored_at: "integer",
     attempts: "integer",
     last_error: "text",
+    was_overloaded: "integer",
     followers: "integer",
     location: "text",
     message: "text",
   },
   indexed: "stored_at",
-  header: { id: null, key: null, rows: 0, seq: 0, longest: 0 },
+  header: { id: null, key: null, rows: 0, seq: 0, passedSeq: 0, longest: 0 },
 };
 
 /** The `claimed_until` of a follower. It keeps the row from being due, whatever an operator writes to `due_at`. */
 export const FOLLOWS = -1;
 
+/** The head of the messages that lack the configured key. */
+export const MISSING_KEY = "%missing";
 const PLAIN_KEY = /^[\w.:@/-]+$/;
 const MAX_KEY_LENGTH = 200;
 
@@ -67,7 +74,7 @@ const MAX_KEY_LENGTH = 200;
 export function headId(key: string): string {
   const encoded = PLAIN_KEY.test(key) ? key : encodeURI(key.toWellFormed());
   if (encoded.length > MAX_KEY_LENGTH) return `%sha256-${hash("sha256", key)}`;
-  return encoded || "%missing";
+  return encoded || MISSING_KEY;
 }
 
 /** The id of a message without a key, which has no followers. */

@@ -18,9 +18,13 @@ export class Store {
   private readonly keyName: string;
   /** Keeps `waiting` and the marker in the order of the statements that they come from. */
   private readonly mutex = new Mutex();
+  private readonly accounting: OpenContext["accounting"];
   private marker: Marker | undefined;
+  /** The connection's count of delivered messages at the latest transaction. */
+  private delivered = 0;
 
-  private constructor(table: WaitingTable, keyName: string) {
+  private constructor(table: WaitingTable, keyName: string, { accounting }: OpenContext) {
+    this.accounting = accounting;
     this.table = table;
     this.keyName = keyName;
   }
@@ -38,7 +42,7 @@ export class Store {
       id = header.id;
     });
 
-    const store = new Store(table, keyName);
+    const store = new Store(table, keyName, context);
     try {
       // A dry run has a temporary table.
       if (!context.readOnly) store.marker = await Marker.open({ id, table: table.name }, context);
@@ -61,13 +65,16 @@ export class Store {
   /** See `DueTable.transaction`. It also fails if another replica has changed the key while the table was empty. */
   transaction<Result>(work: (transaction: WaitingTransaction) => Promise<Result>): Promise<Result> {
     return this.mutex.run(async () => {
+      const delivered = this.accounting.get("delivered");
       const [result, waiting] = await this.table.transaction(async (transaction) => {
         const { header } = transaction;
         if (header.key !== this.keyName) throw errors.KEY_CHANGED({ table: this.name, key: String(header.key) });
 
         const result = await work(transaction);
+        if (delivered > this.delivered) header.passedSeq = header.seq;
         return [result, { messages: header.rows, since: await oldest(transaction) }] as const;
       });
+      this.delivered = delivered;
       await this.saw(waiting);
       return result;
     });

@@ -1,5 +1,5 @@
 import { describeError, type MessageBatch, type OpenContext, sessionKey } from "@mqb/sdk";
-import type { Ticket } from "@mqb/sdk/unstable";
+import { outageOf, type Ticket } from "@mqb/sdk/unstable";
 import type { Holds } from "./holds.ts";
 import type { Postponement } from "./queues.ts";
 import { storable } from "./rows.ts";
@@ -9,6 +9,10 @@ const WARNING_INTERVAL_MS = 60_000;
 /** The monotonic time of the latest warning. */
 const WARNED_AT = sessionKey<number>("retry has warned");
 
+export type History = Pick<Ticket, "attempts" | "wasPassed" | "overloadsAlone">;
+
+const NO_HISTORY: History = { attempts: 0, wasPassed: false, overloadsAlone: false };
+
 /** Describes the messages of one batch, by index. */
 export interface TicketSource {
   readonly batch: MessageBatch;
@@ -17,7 +21,8 @@ export interface TicketSource {
   readonly holds: Holds;
   /** Returns the id of the message's head, or `undefined` if it has no key. It is called only when that is needed. */
   keyAt(index: number): string | undefined;
-  attemptsAt(index: number): number;
+  /** For stored messages: what the store knows about one. */
+  historyAt?(index: number): History;
   /** For stored messages: whether another replica may have them by now. They then stay in the store. */
   hasLapsed?(): boolean;
 }
@@ -61,6 +66,8 @@ export class Tickets {
       due_at: Math.ceil(clock.now() + delayMs),
       attempts,
       last_error: storable(redact(describeError(error))),
+      // An outage is never postponed, so the route has found that this one is the message's own.
+      was_overloaded: Number(outageOf(error) === "overloaded"),
     };
     this.postponements.set(index, postponement);
     this.warn(index, postponement, error);
@@ -100,7 +107,15 @@ class BatchTicket implements Ticket {
   }
 
   get attempts(): number {
-    return this.tickets.source.attemptsAt(this.index);
+    return this.history.attempts;
+  }
+
+  get wasPassed(): boolean {
+    return this.history.wasPassed;
+  }
+
+  get overloadsAlone(): boolean {
+    return this.history.overloadsAlone;
   }
 
   get isBehind(): boolean {
@@ -109,5 +124,9 @@ class BatchTicket implements Ticket {
 
   postpone(delayMs: number, error: unknown, attempts: number): void {
     this.tickets.postpone(this.index, delayMs, error, attempts);
+  }
+
+  private get history(): History {
+    return this.tickets.source.historyAt?.(this.index) ?? NO_HISTORY;
   }
 }

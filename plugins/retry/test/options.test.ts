@@ -31,6 +31,8 @@ function check(route: object, steps: object[] = [], plugins: Plugin[] = [plugin]
 it.each([
   ["no store", { retry: ["1s", "11s"] }, /has no store.*sqlite:.*postgres:.*store: none/],
   ["a store in memory", { retry: { ...STORED, store: "memory:" } }, /not the URL of a SQL database/],
+  ["SQLite in memory", { retry: { ...STORED, store: "sqlite::memory:" } }, /on a disk or server/],
+  ["its other spelling", { retry: { ...STORED, store: "sqlite:a.db?mode=memory" } }, /on a disk or server/],
   ["a change stream", { input: { changes: {} } }, /change event.*store: none/],
   ["an exactly-once target", { output: { once: {} } }, /exactly once.*store: none/],
   ["an ordered route without a key", { output: { table: {} } }, /replaces records by key.*set retry.key/],
@@ -42,6 +44,13 @@ it("needs the plugin only for a store", () => {
   expect(check({}, [], []).text).toContain("install @mqb/retry");
   expect(check({ retry: ["1s", "10s"] }, [], []).text).toBe("");
   expect(check({ retry: { after: ["1h"], store: "none" } }, [], []).text).toBe("");
+});
+
+it("warns of a key that is not the target's", () => {
+  const withKey = (key: string) => check({ output: { table: {} }, retry: { ...STORED, key } }).text;
+
+  expect(withKey("customer")).toContain('"customer" is not in the target\'s key');
+  expect(withKey("id")).toBe("");
 });
 
 it("requires a key if a step after the store can change the handler's", () => {

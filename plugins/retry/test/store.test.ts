@@ -1,6 +1,6 @@
 import { existsSync, rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { batchOf, createBridge, createRegistry, Message } from "@mqb/core";
+import { batchOf, createBridge, createRegistry, endOfInput, Message, MqbError } from "@mqb/core";
 import lookup from "@mqb/lookup";
 import sqlite from "@mqb/sqlite";
 import standard from "@mqb/standard";
@@ -16,6 +16,7 @@ async function createRoute() {
   const folder = await TempDir.create();
   onTestFinished(() => folder.remove());
   const failing = new Set<string>();
+  const errors = new Map<string, Error>();
   const calls: string[] = [];
   const handled: Message[] = [];
   const letters = new CollectingPublisher();
@@ -23,6 +24,10 @@ async function createRoute() {
   const service = new CollectingPublisher();
   service.replyWith(() => new Message("{}"));
   const fakes = fakePlugin({
+    ended: {
+      consumer: { receive: () => Promise.reject(endOfInput()), close: async () => {} },
+      input: { redelivery: "durable", bounded: true },
+    },
     letters: { publisher: () => ({ send: (batch, signal) => letters.send(batch, signal), close: async () => {} }) },
     service: {
       publisher: () => ({ send: (batch, signal) => service.send(batch, signal), close: async () => {} }),
@@ -34,7 +39,7 @@ async function createRoute() {
   function handler(message: Message, { attempt }: { attempt: number }): void {
     const name = message.metadata.get("name")!;
     calls.push(`${name}#${attempt}`);
-    if (failing.has(name)) throw new Error(`${name} is locked`);
+    if (failing.has(name)) throw errors.get(name) ?? new Error(`${name} is locked`);
     handled.push(message.detach());
   }
 
@@ -66,7 +71,7 @@ async function createRoute() {
 
   const makeDue = () => sql("UPDATE TABLE SET due_at = 0");
   const names = () => handled.map(({ metadata }) => metadata.get("name"));
-  return { folder, failing, calls, handled, letters, service, log, run, sql, makeDue, names };
+  return { folder, failing, errors, calls, handled, letters, service, log, run, sql, makeDue, names };
 }
 
 it("stores a failed message and those of its key, and tries them in a later drain once they are due", async () => {
@@ -107,6 +112,43 @@ it("makes a dead letter after the last delay, and then continues with the key", 
 
   expect(route.calls).toEqual(["a1#1", "a1#2", "a1#3", "a2#1"]);
   expect(route.letters.messages.map(({ metadata }) => metadata.get("mqb.dlq.attempts"))).toEqual(["3"]);
+});
+
+it.each([
+  ["among others that succeed", ["good"], "completed", 150],
+  ["without any success", [], "failed", 100],
+])("takes 150 stored failures %s for what they are", async (_, others, outcome, letters) => {
+  const route = await createRoute();
+  const options = { dead_letter: { letters: {} }, retry: { ...RETRY, after: ["1h"], key: "${metadata:name}" } };
+  const bad = Array.from({ length: 150 }, (_, index) => `bad${index}`);
+  for (const name of bad) route.failing.add(name);
+
+  await route.run([...others, ...bad], options);
+  route.makeDue();
+
+  expect(await route.run([], { ...options, input: { ended: {} } })).toMatchObject({ outcome });
+  expect(route.letters.messages).toHaveLength(letters);
+});
+
+it("counts the overload of a stored message as an attempt, if it was stored for one", async () => {
+  const route = await createRoute();
+  const options = { dead_letter: { letters: {} }, retry: { ...RETRY, after: ["1h"] } };
+  route.failing.add("a1");
+  route.errors.set("a1", new MqbError("MQB_UNAVAILABLE", "retryable", "gateway timeout", { outage: "overloaded" }));
+
+  expect(await route.run(["a1", "b1"], options)).toMatchObject({ accounting: { postponed: 1 } });
+  route.makeDue();
+
+  expect(await route.run([], options)).toMatchObject({ outcome: "completed", accounting: { deadLettered: 1 } });
+});
+
+it("warns when it stores a message that lacks the key", async () => {
+  const route = await createRoute();
+  route.failing.add("a1");
+
+  await route.run(["a1", "b1"], { retry: { ...RETRY, key: "custmer" } });
+
+  expect(route.log.at("warn")).toContainEqual(expect.stringContaining("lacks the route's key"));
 });
 
 it("delivers the same bytes, id and metadata", async () => {

@@ -58,11 +58,11 @@ export function checkHandler(raw: unknown, registry: Registry, problems: Problem
 
 /** Uses the source's key if the handler has none configured. See `InputCapabilities.orderKeys`. */
 export function withDefaultKey(handler: HandlerPlan, orderKeys: readonly string[] | undefined): HandlerPlan {
-  return handler.keyOf || !orderKeys ? handler : { ...handler, keyOf: sourceKey(orderKeys) };
+  return handler.keyOf || !orderKeys ? handler : { ...handler, keyOf: orderKeyReader(orderKeys) };
 }
 
 /** Reads the first of these metadata keys that a message has. */
-export function sourceKey(orderKeys: readonly string[]): KeyReader {
+export function orderKeyReader(orderKeys: readonly string[]): KeyReader {
   return (batch, index) => {
     const metadata = batch.metadata(index);
     const name = orderKeys.find((candidate) => metadata.has(candidate));

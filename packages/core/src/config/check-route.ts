@@ -71,10 +71,12 @@ export interface RetryRoute extends Pick<RoutePlan, "name" | "input" | "handler"
   readonly registry: Registry;
 }
 
+type PlannedRetry = { readonly retry?: RetryPlan; readonly input: ResolvedInput };
+
 /** Validates the `retry` of a route. Both methods report to the `Problems` of that field. */
 export interface RetryPlanner {
   /** @returns The input too, because a store adds a middleware to it. `undefined` after an error. */
-  plan(route: RetryRoute, problems: Problems): { readonly retry: RetryPlan; readonly input: ResolvedInput } | undefined;
+  plan(route: RetryRoute, problems: Problems): PlannedRetry | undefined;
   /** Reports what `retry` cannot be combined with. */
   check(plan: RoutePlan, problems: Problems): void;
 }
@@ -107,9 +109,8 @@ function planOf(
   const drain = draining ? { endsAtBacklog: options.drainEnd === "backlog" } : undefined;
   const scope = { ...known, route: name, drain, allowFaultInjection, requiredDelivery };
   const source = resolveInput(raw["input"], scope, problems.at("input"));
-  const planner = retryPlanner(raw["retry"], known.registry, problems.at("retry"));
-  const unplanned = source && { name, raw, input: source, handler: written, registry: known.registry };
-  const { input = source, retry } = (unplanned && planner?.plan(unplanned, problems.at("retry"))) ?? {};
+  const others = { name, raw, handler: written, registry: known.registry };
+  const { input, retry, planner } = source ? planRetry({ ...others, input: source }, problems.at("retry")) : {};
   const middlewares = input?.middlewares.map((one) => one.name) ?? [];
   const upstream = input && {
     upstream: { type: input.type, input: input.input, middlewares, concurrency: options.concurrency },
@@ -152,8 +153,8 @@ function planOf(
   const load = checkLoad({ input, output }, sinks, draining, problems);
   const needsEveryMessage = output.output.appliesChanges || load || input.input.keepsOrder;
   const onError = options.onError ?? (needsEveryMessage ? "fail" : "drop");
-  const usesSourceMetadata =
-    endpoints.some(referencesSourceMetadata) || [written?.key, retry?.key].some(readsSourceMetadata);
+  const keyTemplates = [written?.key, retry?.key].filter((key) => typeof key === "string").join();
+  const usesSourceMetadata = endpoints.some(referencesSourceMetadata) || keyTemplates.includes(SOURCE_PREFIX);
   const positions = output.output.requiresPositions !== undefined || usesSourceMetadata;
   const hasResponse = output.output.replies && sinks.some(({ endpoint }) => endpoint.output!.replyOnly);
   const responds = input.input.replies && hasResponse;
@@ -181,12 +182,11 @@ function planOf(
   return plan;
 }
 
-const readsSourceMetadata = (key: unknown): boolean => typeof key === "string" && key.includes(SOURCE_PREFIX);
-
-function retryPlanner(written: unknown, registry: Registry, problems: Problems): RetryPlanner | undefined {
-  if (written == null) return undefined;
-  const planner = registry.service("retry") as RetryPlanner | undefined;
-  return planner ?? problems.error("MQB_CONFIG_VALUE", '"retry" needs the plugin @mqb/standard');
+function planRetry(route: RetryRoute, problems: Problems): PlannedRetry & { readonly planner?: RetryPlanner } {
+  if (route.raw["retry"] == null) return route;
+  const planner = route.registry.service("retry") as RetryPlanner | undefined;
+  if (!planner) problems.error("MQB_CONFIG_VALUE", '"retry" needs the plugin @mqb/standard');
+  return { input: route.input, ...(planner && { planner, ...planner.plan(route, problems) }) };
 }
 
 function resolveInput(raw: unknown, scope: ResolveScope, problems: Problems): ResolvedInput | undefined {

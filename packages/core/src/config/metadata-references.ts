@@ -32,7 +32,7 @@ export function checkMetadataReferences(input: string, problems: Problems): Flow
   };
 }
 
-/** Reports the metadata that the key of a handler needs and no message can have. All messages would share one key. */
+/** Reports the metadata that the key of a handler or of `retry` needs and no message can have. All messages would share one key. */
 export function checkKeyReferences(written: unknown, input: string, flow: MessageFlow, problems: Problems): void {
   for (const [, selector] of typeof written === "string" ? written.matchAll(METADATA_TOKEN) : []) {
     const key = selector!.trim();

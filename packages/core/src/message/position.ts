@@ -84,6 +84,10 @@ export interface Ticket {
   readonly key: string | undefined;
   /** The attempts that it had used when it was stored. */
   readonly attempts: number;
+  /** Since it was stored, other messages were delivered. Stored failures come due together, which is no sign of a broken target. */
+  readonly wasPassed: boolean;
+  /** It was stored because a server was overloaded for it alone, so the next such failure is no outage either. */
+  readonly overloadsAlone: boolean;
   /** It, or an earlier message of its key, is postponed. It is then stored whatever the route does, so it must not start. */
   readonly isBehind: boolean;
   /** Has the message stored when it is acknowledged, and delivered again after the delay. */

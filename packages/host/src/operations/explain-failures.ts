@@ -70,7 +70,7 @@ function withRetries(plan: RoutePlan): string[] {
 
   const isLimited = hasDeadLetter || (outcome !== undefined && !givesUp);
   if (isLimited && afterNack !== "lost") {
-    const reaction = givesUp ? "exits with an error at the next" : "gives up on only one a minute";
+    const reaction = givesUp ? "exits with an error at the next" : "gives up on at most one a minute";
     failures.push(`After 100 such messages in a row, mqb assumes that the target is broken, and ${reaction}.`);
     if (givesUp) failures.push("It also exits with an error if the source ends after more than three in a row.");
   }

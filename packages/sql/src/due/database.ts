@@ -16,6 +16,7 @@ export interface DueStore {
   readonly table: TableName;
 }
 
+const IN_MEMORY = /^\w+:(\/\/)?:memory:|[?&]mode=memory\b/;
 const TEMPORARY = sessionKey<DueDatabase & AsyncDisposable>("temporary database");
 
 /** Whether the rows of a step end with its route. Those of a dry run do, because it must change nothing. */
@@ -23,9 +24,9 @@ export function isTemporaryStore(url: string, { readOnly }: Pick<OpenContext, "r
   return readOnly === true || storeScheme(url) === "memory";
 }
 
-/** Whether an installed driver has the scheme of a step's `store`. */
+/** Whether an installed driver has the scheme of a step's `store`, and the database outlasts a connection. */
 export function isDatabase(url: string, service: FindService): boolean {
-  return service(`sql:${storeScheme(url)}`) !== undefined;
+  return service(`sql:${storeScheme(url)}`) !== undefined && !IN_MEMORY.test(url);
 }
 
 /**

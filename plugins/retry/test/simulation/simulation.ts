@@ -93,7 +93,15 @@ class Simulation {
     this.checkLater();
 
     await world.advance(versions.at(-1)!.arrival + 1);
-    await world.runUntil("all messages are finished", RECOVERY_MS, () => this.isAtRest);
+    let isOverdue = false;
+    const cancel = world.timer(RECOVERY_MS, () => (isOverdue = true));
+    await world.runUntil("the route has recovered", RECOVERY_MS + 1, () => isOverdue || this.isAtRest);
+    cancel();
+
+    // Each crash can store a failing message again, and each copy then has all its delays.
+    const { delaysMs, maxAttempts = delaysMs.length + 1 } = scenario;
+    const remainingMs = table.rows.length * maxAttempts * Math.max(...delaysMs);
+    await world.runUntil("all messages are finished", remainingMs, () => this.isAtRest);
     invariants.checkEnd(table.rows);
 
     world.onStep = () => {};

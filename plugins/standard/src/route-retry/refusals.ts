@@ -1,3 +1,4 @@
+import { templateParts } from "@mqb/sdk";
 import type { Problems, RetryPlan, RoutePlan } from "@mqb/sdk/unstable";
 import { keyTemplate } from "../keys.ts";
 
@@ -8,6 +9,25 @@ export function checkCombinations(plan: RoutePlan, problems: Problems): void {
   const { retry } = plan;
   const refusal = retry && (ofDelays(plan) ?? ofKey(plan, retry) ?? ofStore(plan, retry));
   if (refusal) problems.error("MQB_CONFIG_VALUE", ...refusal);
+  else if (retry) warnOfOtherKey(plan, retry, problems.at("key"));
+}
+
+/** A key such as a customer can change between two versions of a record, which only the user knows. */
+function warnOfOtherKey({ output: { output } }: RoutePlan, { key }: RetryPlan, problems: Problems): void {
+  if (typeof key !== "string" || !output.idempotent || !output.idempotent.values?.length) return;
+
+  const ofTarget = output.idempotent.key;
+  const other = templateParts(keyTemplate(key)).find((part) => part.startsWith("payload:") && !ofTarget.includes(part));
+  if (other === undefined || ofTarget.includes("payload")) return;
+
+  const field = other.slice("payload:".length);
+  problems.add({
+    level: "warning",
+    code: "MQB_CONFIG_VALUE",
+    path: [],
+    message: `"${field}" is not in the target's key, so if it changes between two versions of a record, the older one can be written last`,
+    hint: "use the target's key as retry.key, unless that field never changes",
+  });
 }
 
 function ofDelays({ delivery, load, responds, output }: RoutePlan): Refusal | undefined {
@@ -65,7 +85,9 @@ function ofStore({ output, order }: RoutePlan, { store, key }: RetryPlan): Refus
 }
 
 function needsPositions({ output, children }: RoutePlan["output"]["children"][number]): boolean {
-  const isKeyedByPosition = output?.idempotent?.key.includes("position") && !output.storesPositions;
+  const isKeyedByPosition = output?.idempotent
+    ? output.idempotent.key.includes("position") && !output.storesPositions
+    : false;
   const isRequired = output?.requiresPositions !== undefined || output?.storesPositions?.requiredBy !== undefined;
   return isRequired || isKeyedByPosition || children.some(needsPositions);
 }

@@ -6,7 +6,7 @@ import {
   type RetryPlanner,
   type RetryRoute,
   type RetryStoreSettings,
-  sourceKey,
+  orderKeyReader,
 } from "@mqb/sdk/unstable";
 import { keyTemplate } from "../keys.ts";
 
@@ -47,7 +47,9 @@ export function withStore(
   if (!service.accepts(store, registry.service)) {
     const hint =
       "write sqlite:PATH for a file, the URL of a PostgreSQL or MySQL database whose plugin is installed, or none";
-    return problems.at("store").error("MQB_CONFIG_VALUE", '"store" is not the URL of a SQL database', hint);
+    return problems
+      .at("store")
+      .error("MQB_CONFIG_VALUE", '"store" is not the URL of a SQL database on a disk or server', hint);
   }
 
   // The middlewares of an input are listed from the last step to the first.
@@ -108,7 +110,7 @@ function keyOf({ handler, input }: RetryRoute, retry: RetryPlan): Key {
   const { orderKeys } = input.input;
   if (!orderKeys) return { keyOf: undefined, keyName: "none", reads: [] };
   const reads = orderKeys.map((name): MessagePart => `metadata:${name}`);
-  return { keyOf: sourceKey(orderKeys), keyName: "that of the source", reads };
+  return { keyOf: orderKeyReader(orderKeys), keyName: "that of the source", reads };
 }
 
 function writesAny({ effects }: ResolvedMiddleware, parts: readonly MessagePart[]): boolean {

@@ -60,11 +60,6 @@ interface Streak {
   readonly successes: number;
 }
 
-interface StepProblem {
-  readonly step: RouteStep;
-  readonly error: unknown;
-}
-
 export interface AttemptsSettings {
   readonly clock: Clock;
   readonly log: Logger;
@@ -112,7 +107,7 @@ export class Attempts implements Retries {
   }
 
   /** Why the route is unhealthy, if a message keeps failing or a step is broken. */
-  get problem(): StepProblem | undefined {
+  get problem(): { readonly step: RouteStep; readonly error: unknown } | undefined {
     for (const { step, record, failures, error } of this.held) {
       if (failures >= UNHEALTHY_FAILURES)
         return { step, error: coreErrors.KEEPS_FAILING({ record }, { cause: error }) };
@@ -129,7 +124,7 @@ export class Attempts implements Retries {
   }
 
   /** Describes a step that has let at least this many messages go since its last success. */
-  brokenStep(inARow: number): StepProblem | undefined {
+  brokenStep(inARow: number): Attempts["problem"] {
     const streak = this.openStreaks().find(({ count }) => count >= inARow);
     if (!streak) return undefined;
     const { count, message } = streak;
@@ -142,7 +137,7 @@ export class Attempts implements Retries {
       record,
       ticket,
       successesBefore: this.successes[step],
-      successesAtFailure: Number.POSITIVE_INFINITY,
+      successesAtFailure: ticket?.overloadsAlone ? -1 : Number.POSITIVE_INFINITY,
       since: this.settings.clock.now(),
       failures: 0,
       attempts: ticket?.attempts ?? 0,
@@ -178,7 +173,7 @@ export class Attempts implements Retries {
     const reported = failureOf(error, message.step, circumstances);
     const failure = successes > message.successesAtFailure ? besideSuccesses(reported, error) : reported;
     message.successesAtFailure = successes;
-    message.isOutage = failure === reported && outageOf(error) !== undefined;
+    message.isOutage = failure.class === reported.class && outageOf(error) !== undefined;
     // A first transient failure is probably momentary, so the group stays together for one more send.
     message.suspectsMessage = failure.class === "invalid" || (failure.class === "transient" && message.failures > 0);
 
@@ -246,7 +241,7 @@ export class Attempts implements Retries {
     const successes = this.successes[message.step];
     const streak = this.streaks.get(message.step);
     const isConsecutive = streak?.successes === successes && streak.message.successesBefore === message.successesBefore;
-    const isException = successes - message.successesBefore > this.held.size;
+    const isException = message.ticket?.wasPassed || successes - message.successesBefore > this.held.size;
     return isConsecutive && !isException ? streak : undefined;
   }
 
