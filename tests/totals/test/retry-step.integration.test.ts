@@ -1,7 +1,4 @@
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { json } from "node:stream/consumers";
+import { httpStub } from "@mqb/testkit";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { createProject, server, uniqueName } from "./project.ts";
@@ -17,13 +14,12 @@ it("a message that waits for a slow retry step holds up neither the others nor a
 
   const arrived = new Set<number>();
   let failures = 0;
-  await using api = createServer(async (request, response) => {
-    const { id } = (await json(request)) as { id: number };
+  await using api = await httpStub(({ text }) => {
+    const { id } = JSON.parse(text) as { id: number };
     if (id === FAILING) failures += 1;
     else arrived.add(id);
-    response.writeHead(id === FAILING ? 500 : 200).end();
-  }).listen(0, "127.0.0.1");
-  await once(api, "listening");
+    return { status: id === FAILING ? 500 : 200 };
+  });
 
   const project = await createProject();
   const from = `kafka://${server("KAFKA")}/${topic}`;
@@ -35,14 +31,14 @@ it("a message that waits for a slow retry step holds up neither the others nor a
     [topic]: {
       from,
       steps: [{ retry: { max_attempts: 5, initial_interval_ms: 60_000, max_interval_ms: 3_600_000 } }],
-      to: `http://127.0.0.1:${(api.address() as AddressInfo).port}/orders`,
+      to: `${api.url}/orders`,
       dead_letter: "rejected.jsonl",
     },
   });
 
   const mqb = project.serve();
   await vi.waitFor(() => expect(arrived.size).toBe(COUNT - 1), 40_000);
-  mqb.kill("SIGTERM");
+  await mqb.kill("SIGTERM");
 
   // A stop that used up its grace period would exit with 1.
   expect((await mqb.ended).code, mqb.stderr).toBe(0);

@@ -32,7 +32,7 @@ import {
 import { Stages } from "./stages.ts";
 import { TABLE, Table } from "./table.ts";
 
-/** After the last fault, this covers a reconnect, the expiry of a claim, and all delays of the messages that faults have repeated. */
+/** After the last fault, this covers a reconnect, the expiry of a claim, and the delays of a key's messages. */
 const RECOVERY_MS = 900_000;
 /** A run with more steps is in a loop, which may take no time. */
 const MAX_STEPS = 100_000;

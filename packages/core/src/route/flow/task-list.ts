@@ -272,7 +272,7 @@ export class TaskList {
 
   private joinKeyQueues(): void {
     const { assignment, batch, context, wakeup } = this;
-    this.keys = keysOf(batch, context.plan, (index) => this.ticketAt(index));
+    this.keys = keysOf(batch, context.plan);
     this.claims = this.keys?.map((key) => (key === undefined ? undefined : assignment.keys.add(key, wakeup))) ?? [];
   }
 

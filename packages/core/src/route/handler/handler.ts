@@ -7,7 +7,6 @@ import { isMessage, toMessage } from "../../message/body.ts";
 import { Message } from "../../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../../message/origin.ts";
 import { PartIdentity } from "../../message/parts.ts";
-import type { Ticket } from "../../message/position.ts";
 
 /** What the results of a handler must fit. */
 export interface ResultOptions {
@@ -83,7 +82,8 @@ export function keyReaderOf({ handler, retry }: RoutePlan): KeyReader | undefine
 }
 
 /** Returns the key of each message, or `undefined` if the route has no key. A ticket has the key from before the later steps. */
-export function keysOf(batch: MessageBatch, plan: RoutePlan, ticketAt?: (index: number) => Ticket | undefined) {
+export function keysOf(batch: MessageBatch, plan: RoutePlan): (string | undefined)[] | undefined {
+  const positions = plan.retry?.store ? batch.positions : undefined;
   const keyOf = keyReaderOf(plan);
-  return keyOf && Array.from({ length: batch.length }, (_, index) => ticketAt?.(index)?.key ?? keyOf(batch, index));
+  return keyOf && Array.from({ length: batch.length }, (_, at) => positions?.(at)?.ticket?.key ?? keyOf(batch, at));
 }
