@@ -5,6 +5,8 @@ import { asFollower, asHead, FOLLOWS, followersOf, loneId, type WaitingRow, type
 
 /** The length of the messages in one statement and in one claim, unless a single one is longer. */
 const MAX_LENGTH = 4 * 1024 * 1024;
+/** A claim takes at least this many rows of a key that has them, because each key costs two queries. */
+const MIN_SHARE = 32;
 
 /** What a failed attempt changes in a row. */
 export type Postponement = Pick<WaitingRow, "due_at" | "attempts" | "last_error" | "was_overloaded">;
@@ -73,20 +75,22 @@ export async function append(transaction: WaitingTransaction, arrivals: readonly
 export async function claim(transaction: WaitingTransaction, time: number, max: number): Promise<Chain[]> {
   let room = Math.max(1, Math.min(max, Math.floor(MAX_LENGTH / transaction.header.longest)));
   const heads = await transaction.findDue(time, room);
-  room -= heads.length;
 
   const chains: Chain[] = [];
   for (const [index, head] of heads.entries()) {
-    // Share the room, so that one long queue does not keep the other keys at one row per claim.
-    const share = Math.min(head.followers, Math.ceil(room / (heads.length - index)));
-    const followers = share > 0 ? await followersOf(transaction, head.id, share) : [];
-    room -= followers.length;
+    if (room === 0) break;
+
+    // Share the room, because different keys can be handled at the same time.
+    const share = Math.max(MIN_SHARE, Math.ceil(room / (heads.length - index)));
+    const limit = Math.min(head.followers, share - 1, room - 1);
+    const followers = limit > 0 ? await followersOf(transaction, head.id, limit) : [];
+    room -= 1 + followers.length;
     // A follower that has failed together with its head has a delay of its own.
     const notDue = followers.findIndex(({ due_at }) => due_at > time);
     chains.push([head, ...(notDue < 0 ? followers : followers.slice(0, notDue))]);
   }
 
-  await transaction.claim(heads);
+  await transaction.claim(heads.slice(0, chains.length));
   return chains;
 }
 
