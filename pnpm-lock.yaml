@@ -3004,6 +3004,33 @@ importers:
         specifier: 'catalog:'
         version: 8.23.4
 
+  tests/due-rows:
+    dependencies:
+      '@cloudamqp/amqp-client':
+        specifier: 'catalog:'
+        version: 4.1.2
+      '@mqb/cli':
+        specifier: workspace:*
+        version: link:../../apps/cli
+      '@mqb/retry':
+        specifier: workspace:*
+        version: link:../../plugins/retry
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
+      '@mqb/window':
+        specifier: workspace:*
+        version: link:../../plugins/window
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
   tests/guarantees:
     dependencies:
       '@aws-sdk/client-s3':
@@ -3426,33 +3453,6 @@ importers:
       nats:
         specifier: 'catalog:'
         version: 2.29.3
-      pg:
-        specifier: 'catalog:'
-        version: 8.23.1
-
-  tests/totals:
-    dependencies:
-      '@cloudamqp/amqp-client':
-        specifier: 'catalog:'
-        version: 4.1.2
-      '@mqb/cli':
-        specifier: workspace:*
-        version: link:../../apps/cli
-      '@mqb/retry':
-        specifier: workspace:*
-        version: link:../../plugins/retry
-      '@mqb/testkit':
-        specifier: workspace:*
-        version: link:../../packages/testkit
-      '@mqb/window':
-        specifier: workspace:*
-        version: link:../../plugins/window
-      '@types/pg':
-        specifier: 'catalog:'
-        version: 8.23.1
-      kafkajs:
-        specifier: 'catalog:'
-        version: 2.2.4
       pg:
         specifier: 'catalog:'
         version: 8.23.1

@@ -105,7 +105,9 @@ function missTable(comparisons) {
 function summary(comparisons) {
   const timed = comparisons.filter(({ target }) => !target?.p99);
   const results = timed.flatMap(({ title, tools: [mqb, ...rivals] }) =>
-    rivals.map(({ tool, wall }) => ({ tool, title, ratio: wall / mqb.wall })),
+    rivals
+      .filter(({ tool }) => tool !== "without retry")
+      .map(({ tool, wall }) => ({ tool, title, ratio: wall / mqb.wall })),
   );
   const describe = ({ title, ratio }) => `${fixed(ratio)} (${title})`;
 
@@ -187,6 +189,7 @@ ${connectorTable(brokers)}
 
 The README's route: Kafka, a filter that keeps six of seven orders, and an upsert with \`dead_letter\`. The hand-written program uses kafkajs and pg.
 It sends one \`unnest\` upsert for each fetch, with only the last version of an id, and skips the invalid orders, which have text in an integer column.
+The jobs with \`retry\` compare the route with itself. Their waiting messages have other keys than the orders.
 
 ${comparisonTable(orders)}
 
