@@ -9,7 +9,7 @@ const MAX_LENGTH = 4 * 1024 * 1024;
 const MIN_SHARE = 32;
 
 /** What a failed attempt changes in a row. */
-export type Postponement = Pick<WaitingRow, "due_at" | "attempts" | "last_error" | "was_overloaded">;
+export type Postponement = Pick<WaitingRow, "due_at" | "attempts" | "last_error">;
 
 /** A message of the source that must wait. */
 export interface Arrival extends Pick<WaitingRow, "location" | "message"> {
@@ -31,7 +31,7 @@ export interface ChainResult {
   readonly postponements: readonly (Postponement | undefined)[];
 }
 
-const UNTRIED: Postponement = { due_at: 0, attempts: 0, last_error: "", was_overloaded: 0 };
+const UNTRIED: Postponement = { due_at: 0, attempts: 0, last_error: "" };
 
 /** Stores messages behind the rows of their keys. Returns whether one of them is due at once. */
 export async function append(transaction: WaitingTransaction, arrivals: readonly Arrival[]): Promise<boolean> {

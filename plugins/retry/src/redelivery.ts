@@ -4,7 +4,7 @@ import type { DueRows } from "@mqb/sql/due";
 import { errors } from "./errors.ts";
 import { Holds } from "./holds.ts";
 import { type Chain, type ChainResult, claim, recount, settle } from "./queues.ts";
-import type { WaitingRow } from "./rows.ts";
+import { OVERLOADED, type WaitingRow } from "./rows.ts";
 import type { Store } from "./store.ts";
 import { type History, Tickets } from "./tickets.ts";
 
@@ -40,7 +40,7 @@ export class Redelivery implements DueRows {
     const recounts = clock.monotonic() >= this.recountAt;
     if (recounts) this.recountAt = clock.monotonic() + RECOUNT_MS;
 
-    const [chains, hasLapsed, { passedSeq }] = await store.transaction(async (transaction) => {
+    const [chains, hasLapsed, { passedSeq = 0 }] = await store.transaction(async (transaction) => {
       if (recounts) await recount(transaction);
       const time = session.get(DRAINED_AT) ?? transaction.now;
       return [await claim(transaction, time, max), store.watchClaims(transaction), transaction.header] as const;
@@ -62,8 +62,8 @@ export class Redelivery implements DueRows {
 
     const keyAt = (index: number): string => rows[index]!.message_key;
     const historyAt = (index: number): History => {
-      const { attempts, seq, was_overloaded } = rows[index]!;
-      return { attempts, wasPassed: seq <= passedSeq, overloadsAlone: was_overloaded === 1 };
+      const { attempts, seq, last_error } = rows[index]!;
+      return { attempts, wasPassed: seq <= passedSeq, overloadsAlone: last_error.startsWith(OVERLOADED) };
     };
     const tickets = new Tickets({ batch, first: 0, holds: new Holds(), keyAt, historyAt, hasLapsed }, this.context);
     tickets.attach(batch);

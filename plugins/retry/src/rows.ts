@@ -16,9 +16,8 @@ export interface WaitingRow extends DueRow {
   readonly seq: number;
   readonly stored_at: number;
   readonly attempts: number;
+  /** It starts with `OVERLOADED` after an overload of the server that other messages did not meet. */
   readonly last_error: string;
-  /** 1 if the latest failure was an overload of the server that other messages did not meet. */
-  readonly was_overloaded: number;
   /** For a head: how many rows are behind it. It is too high after an operator has deleted some. */
   followers: number;
   /** Names the message in logs and dead letters. */
@@ -35,8 +34,8 @@ export interface Header {
   rows: number;
   /** The `seq` of the newest row. */
   seq: number;
-  /** What `seq` was when a route had last delivered a message. */
-  passedSeq: number;
+  /** What `seq` was when a route had last delivered a message. Absent until then. */
+  passedSeq?: number;
   /** The length of the longest `message` since the table was last empty. */
   longest: number;
 }
@@ -53,14 +52,15 @@ export const LAYOUT: DueLayout<WaitingRow, Header> = {
     stored_at: "integer",
     attempts: "integer",
     last_error: "text",
-    was_overloaded: "integer",
     followers: "integer",
     location: "text",
     message: "text",
   },
   indexed: "stored_at",
-  header: { id: null, key: null, rows: 0, seq: 0, passedSeq: 0, longest: 0 },
+  header: { id: null, key: null, rows: 0, seq: 0, longest: 0 },
 };
+
+export const OVERLOADED = "overloaded for this message: ";
 
 /** The `claimed_until` of a follower. It keeps the row from being due, whatever an operator writes to `due_at`. */
 export const FOLLOWS = -1;

@@ -2,7 +2,7 @@ import { describeError, type MessageBatch, type OpenContext, sessionKey } from "
 import { outageOf, type Ticket } from "@mqb/sdk/unstable";
 import type { Holds } from "./holds.ts";
 import type { Postponement } from "./queues.ts";
-import { storable } from "./rows.ts";
+import { OVERLOADED, storable } from "./rows.ts";
 
 const PARTITION = { id: "retry", isTransient: true, settled: undefined };
 const WARNING_INTERVAL_MS = 60_000;
@@ -62,12 +62,12 @@ export class Tickets {
   postpone(index: number, delayMs: number, error: unknown, attempts: number): void {
     const { first, holds, keyAt } = this.source;
     const { clock, redact = (text) => text } = this.context;
+    // An outage is never postponed, so the route has found that this one is the message's own.
+    const prefix = outageOf(error) === "overloaded" ? OVERLOADED : "";
     const postponement = {
       due_at: Math.ceil(clock.now() + delayMs),
       attempts,
-      last_error: storable(redact(describeError(error))),
-      // An outage is never postponed, so the route has found that this one is the message's own.
-      was_overloaded: Number(outageOf(error) === "overloaded"),
+      last_error: prefix + storable(redact(describeError(error))),
     };
     this.postponements.set(index, postponement);
     this.warn(index, postponement, error);
