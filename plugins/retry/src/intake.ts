@@ -136,7 +136,7 @@ export class Intake {
   ): Promise<void> {
     if (!this.keyOf || batch.length === 0) return;
 
-    // After a rebalance, take the lock once, to wait for a transaction that the previous owner has begun in time.
+    // After a rebalance, take the lock once, to wait for rows that the previous owner is still storing.
     if (lost !== this.latestLost) await this.store.transaction(async () => {});
     this.latestLost = lost;
 
@@ -154,7 +154,7 @@ export class Intake {
   /** Returns the indices of the messages that need not wait. */
   private divert(batch: MessageBatch, tickets: Tickets, lost: AbortSignal | undefined): Uint32Array {
     const { first, keyAt } = tickets.source;
-    // The route would take these messages for part of its new assignment.
+    // Pass on nothing after a rebalance has taken the messages away, or the route would still write them.
     if (this.isLost(lost)) return new Uint32Array(0);
 
     const passed = new Uint32Array(batch.length);

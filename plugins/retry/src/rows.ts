@@ -70,7 +70,7 @@ export const MISSING_KEY = "%missing";
 const PLAIN_KEY = /^[\w.:@/-]+$/;
 const MAX_KEY_LENGTH = 200;
 
-/** Returns the id of a key's head. It has no space, and `%` starts no word unless mqb has made that up. */
+/** Returns the id of a key's head. It is percent-encoded, so it has no space, and no key can produce an id such as `%missing`. */
 export function headId(key: string): string {
   const encoded = PLAIN_KEY.test(key) ? key : encodeURI(key.toWellFormed());
   if (encoded.length > MAX_KEY_LENGTH) return `%sha256-${hash("sha256", key)}`;

@@ -86,10 +86,10 @@ export interface Ticket {
   readonly attempts: number;
   /** Since it was stored, other messages were delivered. Stored failures come due together, which is no sign of a broken target. */
   readonly wasPassed: boolean;
-  /** It was stored because a server was overloaded for it alone, so the next such failure is no outage either. */
+  /** It was stored after a failure like HTTP 504 while other messages succeeded, so the next one counts as an attempt too. */
   readonly overloadsAlone: boolean;
   /** It, or an earlier message of its key, is postponed. It is then stored whatever the route does, so it must not start. */
   readonly isBehind: boolean;
-  /** Has the message stored when it is acknowledged, and delivered again after the delay. */
+  /** Marks the message to be stored at its commit, and delivered again after the delay. */
   postpone(delayMs: number, error: unknown, attempts: number): void;
 }

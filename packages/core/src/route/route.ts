@@ -131,7 +131,7 @@ export class RouteRun {
   private readonly bridge: BridgeScope;
   private readonly unreachable: "fail" | "keep";
   private readonly wakeTimeoutMs: number | undefined;
-  /** It uses its folder, which a test does not. */
+  /** `false` in a test, which must ignore the files in the route's folder. */
   private readonly hasFolder: boolean;
   private readonly accounting: Accounting;
   private readonly advice: Advice;
@@ -374,7 +374,7 @@ export class RouteRun {
     const { level, reason, summary = reason } = guarantee;
     this.bridge.log.info(`${input.label} → ${output.label}, ${level} (${summary})`);
 
-    // The waiting messages are acknowledged, so they would be lost unnoticed. A store checks the file itself.
+    // Refuse to start without the store while messages wait there, because the source no longer has them.
     const file = `${routeFolder(this.name)}/${WAITING_FILE}`;
     const mustNotWait = !this.plan.retry?.store && !this.bridge.readOnly && this.hasFolder;
     if (mustNotWait && existsSync(resolve(this.bridge.baseDir, file))) throw coreErrors.RETRY_REMOVED({ file });

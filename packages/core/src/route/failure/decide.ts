@@ -10,7 +10,7 @@
 // 3. After 100 dead letters or nacks in a row, the target is broken, and only one a minute is let go: dead-lettered or nacked.
 // 4. Without dead_letter, a message that its verdict would lose is first saved in the route's letter file.
 // 5. If a server is overloaded for one message while it accepts others, that is no outage, but a transient failure.
-// 6. A message with a `Ticket` is postponed for a long delay of `retry`. Without dead_letter, the store keeps it for good.
+// 6. A message with a `Ticket` is postponed for a long delay of `retry`. Without dead_letter, its last delay repeats forever.
 
 import { backoffDelay } from "../../contract/backoff.ts";
 import type { OnError } from "../../contract/disposition.ts";
