@@ -1127,6 +1127,9 @@ importers:
       '@mqb/json':
         specifier: workspace:*
         version: link:../json
+      '@mqb/kernel':
+        specifier: workspace:*
+        version: link:../kernel
       re2js:
         specifier: 'catalog:'
         version: 2.14.0

@@ -4,9 +4,13 @@
  */
 
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
+export { encodeKey, writeCompact, writeKey } from "./compact.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
+export { type FieldEdit, JsonEditor, spliceFields } from "./json-editor.ts";
+export { JsonIndex } from "./json-index.ts";
+export { NO_NODE, type ParseOptions, ROOT_NODE } from "./json-scanner.ts";
 export {
   depthError,
   type HeapLimits,
@@ -17,11 +21,10 @@ export {
   VALUES_PER_CONTAINER,
 } from "./limits.ts";
 export { doubleText, JsonNumber, shortestFloat } from "./number.ts";
-export { isValidJson, type ParseOptions, parseJson, peekJson, peekObject, tryParse } from "./parse.ts";
+export { isValidJson, parseJson, peekJson, peekObject, tryParse } from "./parse.ts";
 export { dottedPath, type FieldPath, formatPath, type JsonPath, parsePath } from "./path.ts";
 export { parsePlainJson, tryParseJson } from "./plain.ts";
 export { numberText, plainNumber, readString } from "./read.ts";
 export { partsOf, readByteArray, readStringBytes } from "./spans.ts";
-export { type FieldEdit, spliceFields } from "./splice.ts";
 export { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
 export { canonicalJson, jsonEquals, writeJson } from "./write.ts";

@@ -4,7 +4,6 @@ const MINUS = 45;
 const POINT = 46;
 const MAX_PLAIN_LENGTH = 15;
 const POWERS = Float64Array.from({ length: MAX_PLAIN_LENGTH }, (_, exponent) => 10 ** exponent);
-const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/;
 
 /** Decodes a string value. The range includes both quotes. An escaped lone surrogate is preserved. */
 export function readString(bytes: Uint8Array, start: number, end: number): string {
@@ -34,16 +33,4 @@ export function plainNumber(bytes: Uint8Array, start: number, end: number): numb
 /** Returns the source text of a number value. */
 export function numberText(bytes: Uint8Array, start: number, end: number): string {
   return asBuffer(bytes).toString("latin1", start, end);
-}
-
-/** Returns the source text of the number at `at`, or undefined if there is none. */
-export function readNumberText(bytes: Uint8Array, at: number, end: number): string | undefined {
-  // Only the number's own bytes are decoded, because a part of a longer string would keep that string in memory.
-  let stop = at;
-  while (stop < end && isNumberByte(bytes[stop]!)) stop++;
-  return NUMBER.exec(numberText(bytes, at, stop))?.[0];
-}
-
-function isNumberByte(byte: number): boolean {
-  return (byte >= 48 && byte <= 57) || byte === 46 || byte === 43 || byte === 45 || (byte | 32) === 101;
 }

@@ -1,5 +1,8 @@
 import { JsonNumber } from "./number.ts";
-import { isJsonArray, isJsonObject, type JsonValue } from "./value.ts";
+import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
+
+/** Matches all but the characters that `JSON.stringify` always leaves as they are. */
+const NEEDS_ESCAPE = /[^ !#-[\]-\ud7ff\ue000-\uffff]/;
 
 /** Serializes a value as UTF-8 without whitespace, preserving the text of numbers. */
 export function writeJson(value: JsonValue): Buffer {
@@ -7,7 +10,7 @@ export function writeJson(value: JsonValue): Buffer {
     serialize(
       value,
       (number) => number.text,
-      (members) => [...members],
+      (members) => members,
     ),
   );
 }
@@ -37,11 +40,20 @@ export function jsonEquals(a: JsonValue, b: JsonValue): boolean {
 function serialize(
   value: JsonValue,
   number: (value: JsonNumber) => string,
-  members: (value: ReadonlyMap<string, JsonValue>) => [string, JsonValue][],
+  members: (value: JsonObject) => Iterable<[string, JsonValue]>,
 ): string {
+  if (typeof value === "string") return quote(value);
   if (value instanceof JsonNumber) return number(value);
   if (isJsonArray(value)) return `[${value.map((item) => serialize(item, number, members)).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
-  const written = members(value).map(([key, item]) => `${JSON.stringify(key)}:${serialize(item, number, members)}`);
-  return `{${written.join(",")}}`;
+
+  let text = "";
+  for (const [key, item] of members(value))
+    text += `${text === "" ? "" : ","}${quote(key)}:${serialize(item, number, members)}`;
+  return `{${text}}`;
+}
+
+/** Most strings need no escape, and testing that is cheaper than a call of `JSON.stringify`. */
+function quote(text: string): string {
+  return NEEDS_ESCAPE.test(text) ? JSON.stringify(text) : `"${text}"`;
 }

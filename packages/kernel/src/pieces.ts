@@ -18,10 +18,10 @@ const MAX_PIECES = Math.floor((4 * SLOT_STRIDE) / 8);
 interface Part {
   readonly from: number;
   to: number;
-  readonly low: number;
-  readonly high: number;
-  readonly textLow: number;
-  readonly textHigh: number;
+  low: number;
+  high: number;
+  textLow: number;
+  textHigh: number;
   size: number;
 }
 
@@ -206,17 +206,15 @@ export class Pieces {
   private partOf(arena: Arena, from: number): Part {
     const { list, used } = this;
     const none = Number.POSITIVE_INFINITY;
-    let part: Part = { from, to: from, low: none, high: 0, textLow: none, textHigh: 0, size: 0 };
+    const part: Part = { from, to: from, low: none, high: 0, textLow: none, textHigh: 0, size: 0 };
+    const extended = { ...part };
     while (part.to < used) {
       const start = list[part.to]!;
       const word = list[part.to + 1]!;
       const end = start + (word & SIZE_MASK);
-      const extended = { ...part, to: part.to + 2, size: part.size + end - start };
-      if (word >= TEXT_PIECE_FLAG)
-        Object.assign(extended, { textLow: Math.min(part.textLow, start), textHigh: Math.max(part.textHigh, end) });
-      else Object.assign(extended, { low: Math.min(part.low, start), high: Math.max(part.high, end) });
+      extend(extended, start, end, word >= TEXT_PIECE_FLAG);
       if (!fits(arena, extended)) break;
-      part = extended;
+      extend(part, start, end, word >= TEXT_PIECE_FLAG);
     }
     return part;
   }
@@ -243,6 +241,19 @@ export class Pieces {
       out.set((word === size ? this.source : this.text).subarray(start, start + size), at);
       at += size;
     }
+  }
+}
+
+/** Adds the next piece to a part. */
+function extend(part: Part, start: number, end: number, isText: boolean): void {
+  part.to += 2;
+  part.size += end - start;
+  if (isText) {
+    part.textLow = Math.min(part.textLow, start);
+    part.textHigh = Math.max(part.textHigh, end);
+  } else {
+    part.low = Math.min(part.low, start);
+    part.high = Math.max(part.high, end);
   }
 }
 

@@ -55,6 +55,7 @@ export {
   type SlabFields,
 } from "@mqb/core/unstable";
 export { BatchBuilder } from "./stage/batch-builder.ts";
+export { BatchEditor, type PayloadWriter } from "./stage/batch-editor.ts";
 export { joinBatches } from "./stage/join-batches.ts";
 
 // Metadata and ids.

@@ -1,4 +1,4 @@
-import type { ByteSink, MessageBatch, Metadata } from "@mqb/core/plugin";
+import type { ByteSink, Message, MessageBatch, Metadata, Slab } from "@mqb/core/plugin";
 import { fieldsFrom, slabBatch } from "@mqb/core/unstable";
 
 const LINE_FEED = 0x0a;
@@ -20,6 +20,8 @@ export class BatchBuilder {
   private readonly starts: Uint32Array;
   private readonly ends: Uint32Array;
   private readonly indices: Uint32Array;
+  /** The messages whose id or metadata has changed, by input index. */
+  private changed: (Message | undefined)[] | undefined;
   private count = 0;
   /** The offset of the next payload in `out`. */
   private start = 0;
@@ -35,8 +37,12 @@ export class BatchBuilder {
     this.indices = new Uint32Array(input.length);
   }
 
-  /** Makes the bytes written since the last call the payload of the input's message `index`. Indices must ascend. */
-  keep(index: number): void {
+  /**
+   * Makes the bytes written since the last call the payload of the input's message `index`. Indices must ascend.
+   * @param changed A message whose id and metadata replace those of the input's.
+   */
+  keep(index: number, changed?: Message): void {
+    if (changed) (this.changed ??= new Array(this.input.length))[index] = changed;
     const { out } = this;
     const count = this.count++;
     this.indices[count] = index;
@@ -60,7 +66,23 @@ export class BatchBuilder {
     const [starts, ends] = [this.starts.subarray(0, count), this.ends.subarray(0, count)];
     const slab = { bytes, starts, ends, ...(terminator && { terminator }) };
     const fields = fieldsFrom(input, origins);
+    if (this.changed) return { batch: this.withChanges(slab, this.changed, metadataOf), origins };
+
     const metadata = (at: number): Metadata | undefined => metadataOf?.(indices[at]!) ?? fields.metadata!(at);
     return { batch: slabBatch(slab, metadataOf ? { ...fields, metadata } : fields, input.shared), origins };
+  }
+
+  /** The result has no shared metadata, because a changed message may have lost some of it. */
+  private withChanges(
+    slab: Slab,
+    changed: readonly (Message | undefined)[],
+    metadataOf: ((index: number) => Metadata | undefined) | undefined,
+  ): MessageBatch {
+    const { input, indices } = this;
+    return slabBatch(slab, {
+      id: (at) => changed[indices[at]!]?.id ?? input.id(indices[at]!),
+      metadata: (at) => changed[indices[at]!]?.metadata ?? metadataOf?.(indices[at]!) ?? input.metadata(indices[at]!),
+      locate: fieldsFrom(input, indices).locate,
+    });
   }
 }

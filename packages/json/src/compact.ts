@@ -1,0 +1,41 @@
+/** Writes the values of a `JsonIndex` as `writeJson` writes their trees. What is written that way already is only copied. */
+import type { ByteSink } from "@mqb/core/plugin";
+import { FieldKind } from "./fields.ts";
+import type { JsonIndex } from "./json-index.ts";
+import { NO_NODE } from "./json-scanner.ts";
+import { writeJson } from "./write.ts";
+
+const [COMMA, COLON] = [0x2c, 0x3a];
+
+/** Appends a value without whitespace, repeated keys and optional escapes. Numbers keep their text. */
+export function writeCompact(index: JsonIndex, node: number, out: ByteSink): void {
+  if (index.isCompact(node)) out.copy(index.bytes, index.start(node), index.end(node));
+  else if (index.kind(node) === FieldKind.string || index.hasDuplicates(node)) out.put(writeJson(index.value(node)));
+  else writeChildren(index, node, out);
+}
+
+function writeChildren(index: JsonIndex, container: number, out: ByteSink): void {
+  const isObject = index.kind(container) === FieldKind.object;
+  const first = index.first(container);
+
+  out.byte(index.bytes[index.start(container)]!);
+  for (let child = first; child !== NO_NODE; child = index.next(child)) {
+    if (child !== first) out.byte(COMMA);
+    if (isObject) writeKey(index, child, out);
+    writeCompact(index, child, out);
+  }
+  out.byte(index.bytes[index.end(container) - 1]!);
+}
+
+/** Appends a member's key and a colon. */
+export function writeKey(index: JsonIndex, member: number, out: ByteSink): void {
+  if (index.hasPlainKey(member) || index.isCompact(index.parent(member)))
+    out.copy(index.bytes, index.keyStart(member), index.keyEnd(member));
+  else out.put(writeJson(index.key(member)));
+  out.byte(COLON);
+}
+
+/** Returns a key and a colon. Keep the result, and append it with `constant`. */
+export function encodeKey(key: string): Buffer {
+  return Buffer.from(`${JSON.stringify(key)}:`);
+}
