@@ -1,11 +1,17 @@
 /** Writes the values of a `JsonIndex` as `writeJson` writes their trees. What is written that way already is only copied. */
 import type { ByteSink } from "@mqb/core/plugin";
+import { GrowingBuffer } from "@mqb/core/unstable";
 import { FieldKind } from "./fields.ts";
 import type { JsonIndex } from "./json-index.ts";
 import { NO_NODE } from "./json-scanner.ts";
 import { writeJson } from "./write.ts";
 
-const [COMMA, COLON] = [0x2c, 0x3a];
+const [QUOTE, COMMA, COLON] = [0x22, 0x2c, 0x3a];
+/** Matches all but the ASCII characters that need no escape. */
+const NOT_PLAIN = /[^ !#-[\]-~]/;
+const MAX_KEPT_SCRATCH = 1024 * 1024;
+
+let scratch: GrowingBuffer | undefined;
 
 /** Appends a value without whitespace, repeated keys and optional escapes. Numbers keep their text. */
 export function writeCompact(index: JsonIndex, node: number, out: ByteSink): void {
@@ -33,6 +39,29 @@ export function writeKey(index: JsonIndex, member: number, out: ByteSink): void 
     out.copy(index.bytes, index.keyStart(member), index.keyEnd(member));
   else out.put(writeJson(index.key(member)));
   out.byte(COLON);
+}
+
+/** Appends text as a JSON string. */
+export function writeString(text: string, out: ByteSink): void {
+  if (NOT_PLAIN.test(text)) out.put(writeJson(text));
+  else {
+    out.byte(QUOTE);
+    out.ascii(text);
+    out.byte(QUOTE);
+  }
+}
+
+/** Returns what `write` appends, in a new buffer. */
+export function collectBytes(write: (out: ByteSink) => void): Buffer {
+  // A nested call must not get the same buffer.
+  const out = scratch ?? new GrowingBuffer();
+  scratch = undefined;
+  out.length = 0;
+  write(out);
+
+  if (out.length > MAX_KEPT_SCRATCH) return out.written();
+  scratch = out;
+  return Buffer.from(out.written());
 }
 
 /** Returns a key and a colon. Keep the result, and append it with `constant`. */

@@ -4,7 +4,7 @@
  */
 
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
-export { encodeKey, writeCompact, writeKey } from "./compact.ts";
+export { collectBytes, encodeKey, writeCompact, writeKey, writeString } from "./compact.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";

@@ -181,6 +181,13 @@ export class JsonIndex {
     return (recentKeys[slot] = this.ascii(start, start + length));
   }
 
+  /** Returns the keys of an object, in order. */
+  keys(object: number): string[] {
+    const keys: string[] = [];
+    for (let member = this.first(object); member !== NO_NODE; member = this.next(member)) keys.push(this.key(member));
+    return keys;
+  }
+
   /** Decodes a value that is a string. */
   string(node: number): string {
     const start = this.start(node);

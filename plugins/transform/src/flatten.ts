@@ -1,20 +1,33 @@
-import { isJsonObject, isLimitError, type JsonObject, type JsonValue, parseJson, writeJson } from "@mqb/json";
+import {
+  collectBytes,
+  FieldKind,
+  isLimitError,
+  JsonIndex,
+  NO_NODE,
+  ROOT_NODE,
+  writeCompact,
+  writeJson,
+  writeString,
+} from "@mqb/json";
 import {
   batchStage,
   defineMiddleware,
-  eachMessage,
   field,
   Message,
+  type MessageBatch,
   type MiddlewareContext,
   type Stage,
+  type StageResult,
 } from "@mqb/sdk";
 import { CHANGE_METADATA, InputTables, parseRowObject, type TableDescription } from "@mqb/sdk/tables";
-import { ChangeStep, listsAllFields } from "@mqb/sdk/unstable";
+import { BatchEditor, type ByteSink, ChangeStep, listsAllFields } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
-import { omittedFields } from "./omitted.ts";
+import { fieldsOf, omittedFields } from "./omitted.ts";
 import { describeCopies } from "./renames.ts";
+
+const [COMMA, COLON, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x3a, 0x7b, 0x7d];
 
 const flattenSchema = z
   .strictObject({
@@ -59,13 +72,15 @@ function describe(table: TableDescription): TableDescription {
 }
 
 function createStage(separator: string, context: MiddlewareContext<unknown>): Stage {
-  const flat = (payload: Uint8Array): Uint8Array => writeJson(flattened(parseObject(payload), separator));
+  const flattener = new Flattener(separator);
+  const flat = (payload: Uint8Array): Uint8Array =>
+    collectBytes((out) => flattener.write(payload, 0, payload.length, out));
   const step = new ChangeStep(
     {
       name: "flatten",
       requiresKey: () => false,
       lostColumn: () => undefined,
-      mapKey: (key) => flattened(key, separator),
+      mapKey: (key) => fieldsOf(flat(writeJson(key))),
       mapRow: ({ payload }) => (parseRowObject(payload) ? flat(payload) : undefined),
     },
     context,
@@ -80,49 +95,80 @@ function createStage(separator: string, context: MiddlewareContext<unknown>): St
     if (object !== undefined) throw step.needsOmitted(`the field ${object}`);
   }
 
-  const each = eachMessage((message) => {
-    // An empty payload is a tombstone, which must reach the sink.
-    if (message.payload.length === 0) return message;
-    if (!ChangeStep.isEvent(message.metadata)) return message.with({ payload: flat(message.payload) });
-
-    const event = ChangeStep.complete(message);
+  function flattenEvent(received: Message): Message {
+    const event = ChangeStep.complete(received);
     checkOmitted(event);
     return new Message(flat(event.payload), step.follow(event), event.id);
-  });
+  }
+
+  const editor = new BatchEditor();
+  const run = (batch: MessageBatch): StageResult =>
+    editor.run(batch, (index, bytes, start, end, out) => {
+      // An empty payload is a tombstone, which must reach the sink.
+      if (start === end) return undefined;
+
+      const event = ChangeStep.isEvent(batch.metadata(index)) ? flattenEvent(batch.at(index)) : undefined;
+      if (event) out.put(event.payload);
+      else flattener.write(bytes, start, end, out);
+      return event;
+    });
 
   return {
-    process(batch, call) {
-      for (let index = 0; index < batch.length; index++) {
-        if (batch.metadata(index).has(CHANGE_METADATA.unchanged))
-          return tables.load(batch).then(() => each.process(batch, call));
-      }
-      return each.process(batch, call);
+    process(batch) {
+      for (let index = 0; index < batch.length; index++)
+        if (batch.metadata(index).has(CHANGE_METADATA.unchanged)) return tables.load(batch).then(() => run(batch));
+      return run(batch);
     },
   };
 }
 
-function flattened(row: JsonObject, separator: string): JsonObject {
-  const fields = new Map<string, JsonValue>();
-  const add = (object: JsonObject, prefix: string): void => {
-    for (const [key, value] of object) {
-      const name = prefix + key;
-      if (isJsonObject(value) && value.size > 0) add(value, name + separator);
-      else if (fields.has(name)) throw rejected("flatten", `two fields become "${name}"; set another separator`);
-      else fields.set(name, value);
-    }
-  };
-  add(row, "");
-  return fields;
-}
+/** Writes the flat form of documents. */
+class Flattener {
+  private readonly separator: string;
+  private readonly index = new JsonIndex();
 
-function parseObject(payload: Uint8Array): JsonObject {
-  let cause: unknown;
-  try {
-    const value = parseJson(payload);
-    if (isJsonObject(value)) return value;
-  } catch (error) {
-    if (isLimitError(error)) throw error;
-    cause = error;
+  constructor(separator: string) {
+    this.separator = separator;
   }
-  throw rejected("flatten", "it requires a JSON object", { cause });
+
+  write(bytes: Uint8Array, start: number, end: number, out: ByteSink): void {
+    try {
+      this.index.read(bytes, start, end);
+    } catch (cause) {
+      throw isLimitError(cause) ? cause : rejected("flatten", "it requires a JSON object", { cause });
+    }
+    if (this.index.kind(ROOT_NODE) !== FieldKind.object) throw rejected("flatten", "it requires a JSON object");
+
+    out.byte(OPEN_OBJECT);
+    this.writeMembers(ROOT_NODE, "", new Set(), out);
+    out.byte(CLOSE_OBJECT);
+  }
+
+  /** @param names The fields that are written so far. */
+  private writeMembers(object: number, prefix: string, names: Set<string>, out: ByteSink): void {
+    const { index } = this;
+    // A repeated key has its first position and its last value, as in `JSON.parse`.
+    const visited = index.hasDuplicates(object) ? new Set<string>() : undefined;
+
+    for (let member = index.first(object); member !== NO_NODE; member = index.next(member)) {
+      const key = index.key(member);
+      if (visited?.has(key)) continue;
+      visited?.add(key);
+
+      const value = visited ? index.member(object, key) : member;
+      if (index.kind(value) === FieldKind.object && index.first(value) !== NO_NODE)
+        this.writeMembers(value, prefix + key + this.separator, names, out);
+      else this.writeField(prefix + key, value, names, out);
+    }
+  }
+
+  private writeField(name: string, value: number, names: Set<string>, out: ByteSink): void {
+    const count = names.size;
+    if (names.add(name).size === count) throw rejected("flatten", `two fields become "${name}"; set another separator`);
+
+    if (count > 0) out.byte(COMMA);
+    writeString(name, out);
+    out.byte(COLON);
+    writeCompact(this.index, value, out);
+  }
 }

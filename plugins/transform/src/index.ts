@@ -1,7 +1,7 @@
 import { API_VERSION, definePlugin, type Plugin } from "@mqb/sdk";
 import { transform } from "./definition.ts";
-import { edit } from "./edit.ts";
-import type { EditConfig } from "./edit-options.ts";
+import { edit } from "./edit/definition.ts";
+import type { EditConfig } from "./edit/options.ts";
 import { type FlattenConfig, flatten } from "./flatten.ts";
 import { parse } from "./parse/definition.ts";
 import type { ParseConfig } from "./parse/options.ts";

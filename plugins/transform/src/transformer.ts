@@ -1,14 +1,12 @@
-import { Pieces } from "@mqb/kernel";
-import { Message, type MessageBatch, type Metadata, type Rejection, type Stage, type StageResult } from "@mqb/sdk";
+import { Message, type MessageBatch, type Metadata, type Stage, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA, mapOldRow } from "@mqb/sdk/tables";
-import { BatchBuilder, BufferPool, ChangeStep, type FieldWatch, isSlabUtf8 } from "@mqb/sdk/unstable";
+import { BatchEditor, ChangeStep, type FieldWatch, isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { ChangeTransform } from "./change-transform.ts";
 import { errors } from "./errors.ts";
 import type { Failure } from "./failure.ts";
 import { failureText, type RowTransformer } from "./row-transformer.ts";
 
 const ERROR_KEY = "mqb.transform_error";
-const EMPTY = Buffer.alloc(0);
 
 /** Transforms each batch into one slab. Message objects are created only if an expression or a change event needs them. */
 export class Transformer implements Stage {
@@ -22,8 +20,7 @@ export class Transformer implements Stage {
    * that an update omits. Otherwise it is converted only when a later step reads it.
    */
   private readonly inspectsEvents: boolean;
-  private readonly pieces = new Pieces();
-  private readonly pool = new BufferPool();
+  private readonly editor = new BatchEditor();
 
   /** @param changes It must have its own stages, because it runs in the middle of a batch. */
   constructor(rows: RowTransformer, changes: ChangeTransform, onError: "reject" | "pass_through") {
@@ -36,47 +33,37 @@ export class Transformer implements Stage {
   }
 
   process(batch: MessageBatch): StageResult {
-    const { length, unsafeSlab: slab } = batch;
-    const { rows, pieces: out } = this;
-    out.begin(slab ? slab.bytes : EMPTY);
-    const builder = new BatchBuilder(batch, out);
-    const isKnownUtf8 = isSlabUtf8(slab);
-    const rejected: Rejection[] = [];
+    const { rows } = this;
+    const isKnownUtf8 = isSlabUtf8(batch.unsafeSlab);
     const converted = new Map<number, Metadata>();
 
     rows.begin(batch);
-    for (let index = 0; index < length; index++) {
-      const bytes = slab ? slab.bytes : batch.payload(index);
-      const start = slab ? slab.starts[index]! : 0;
-      const end = slab ? slab.ends[index]! : bytes.length;
-      const mark = out.length;
-      const isWritten = rows.write(batch, index, bytes, start, end, isKnownUtf8, out);
+    return this.editor.run(
+      batch,
+      (index, bytes, start, end, out) => {
+        const mark = out.length;
+        const isWritten = rows.write(batch, index, bytes, start, end, isKnownUtf8, out);
+        const payload = !isWritten || this.inspectsEvents ? this.finish(batch, index, isWritten, converted) : undefined;
+        if (!payload) return;
 
-      try {
-        if (!isWritten || this.inspectsEvents) this.finish(batch, index, isWritten, mark, converted);
-        builder.keep(index);
-      } catch (error) {
         out.length = mark;
-        rejected.push({ index, error });
-      }
-    }
-
-    const written = out.join(this.pool.take);
-    const result = builder.finish(written, (index) => converted.get(index) ?? this.metadataOf(batch, index));
-    return { ...result, rejected, unsafeRelease: () => this.pool.release(written) };
+        out.put(payload);
+      },
+      (index) => converted.get(index) ?? this.metadataOf(batch, index),
+    );
   }
 
   /**
-   * Handles a failure or a change event. It may replace the output from `mark` on, and store metadata in `converted`.
+   * Handles a failure or a change event. It may store metadata in `converted`.
+   * @returns The payload, if it is not the one that was written.
    * @throws The error that rejects the message.
    */
   private finish(
     batch: MessageBatch,
     index: number,
     isWritten: boolean,
-    mark: number,
     converted: Map<number, Metadata>,
-  ): void {
+  ): Uint8Array | undefined {
     const { changes } = this;
     const metadata = batch.metadata(index);
     const isEvent = ChangeStep.isEvent(metadata);
@@ -86,15 +73,14 @@ export class Transformer implements Stage {
       result = changes.partialUpdate(batch.at(index));
     } else if (isWritten) {
       if (isEvent && changes.step.isApplied) converted.set(index, changes.metadataOf(batch.at(index)));
-      return;
+      return undefined;
     } else if (isEvent && (changes.step.isApplied || !this.passThrough)) {
       result = changes.withoutRow(batch.at(index));
     }
     result ??= this.passOrReject(batch.at(index), (isWritten ? changes.rows : this.rows).failure!);
 
-    this.pieces.length = mark;
-    this.pieces.put(result.payload);
     converted.set(index, result.metadata);
+    return result.payload;
   }
 
   private passOrReject({ payload, metadata }: Message, failure: Failure): Message {

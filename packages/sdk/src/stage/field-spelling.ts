@@ -1,6 +1,6 @@
 /** Recognizes a field's name in another letter case or with outer spaces, as people and spreadsheets write it. */
 import type { MqbError } from "@mqb/core/plugin";
-import { formatPath, type JsonObject, type JsonPath } from "@mqb/json";
+import { formatPath, type JsonPath } from "@mqb/json";
 import { fieldErrors } from "../errors.ts";
 
 const MAX_QUOTED_LENGTH = 100;
@@ -10,12 +10,11 @@ export function foldName(name: string): string {
   return name.trim().toLowerCase();
 }
 
-/** Returns the members of `object` that are other spellings of a name. */
-export function otherSpellings(object: JsonObject, name: string): string[] {
+/** Returns the keys that are other spellings of a name. */
+export function otherSpellings(keys: Iterable<string>, name: string): string[] {
   const folded = foldName(name);
   const others: string[] = [];
-  for (const key of object.keys())
-    if (key.length >= folded.length && key !== name && foldName(key) === folded) others.push(key);
+  for (const key of keys) if (key.length >= folded.length && key !== name && foldName(key) === folded) others.push(key);
   return others;
 }
 

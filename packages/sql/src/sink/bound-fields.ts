@@ -29,7 +29,7 @@ export function spellingCheck(path: readonly string[], { sources }: Statement): 
     for (const [depth, name] of path.entries()) {
       if (value !== undefined && isJsonArray(value)) value = value[Number(name)];
       else if (value !== undefined && isJsonObject(value)) {
-        const others = value.has(name) ? [] : otherSpellings(value, name);
+        const others = value.has(name) ? [] : otherSpellings(value.keys(), name);
         const other = others.find((spelling) => !bound.has(spelling));
         if (other !== undefined) throw misspelledField(SUBJECT, path.join("."), [...path.slice(0, depth), other]);
         value = value.get(name);

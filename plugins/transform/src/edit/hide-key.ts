@@ -2,8 +2,8 @@
 import { tryParse } from "@mqb/json";
 import { type MiddlewareContext, sessionKey } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
-import type { EditSettings } from "./edit-options.ts";
-import { errors } from "./errors.ts";
+import type { EditSettings } from "./options.ts";
+import { errors } from "../errors.ts";
 import { type HiddenValues, MIN_PART_LENGTH, scalarsOf } from "./hidden-values.ts";
 import { hide } from "./hide-fields.ts";
 

@@ -1,9 +1,19 @@
 /** Implements `hash`, `mask` and `remove` of `edit` for a payload. */
-import { createHash, createHmac } from "node:crypto";
-import { type FieldEdit, isJsonArray, isJsonObject, type JsonPath, type JsonValue, writeJson } from "@mqb/json";
+import { createHmac, hash } from "node:crypto";
+import {
+  FieldKind,
+  isJsonArray,
+  isJsonObject,
+  type JsonEditor,
+  type JsonIndex,
+  type JsonValue,
+  NO_NODE,
+  ROOT_NODE,
+  writeJson,
+} from "@mqb/json";
 import { misspelledField, otherSpellings } from "@mqb/sdk/unstable";
-import type { EditSettings } from "./edit-options.ts";
-import { childOf, EACH, type Pattern, parsePattern, textOf } from "./field-patterns.ts";
+import { EACH, type Pattern, parsePattern, textOf } from "./field-patterns.ts";
+import type { EditSettings } from "./options.ts";
 
 /** A value that `hash` or `mask` has replaced. */
 export interface HiddenValue {
@@ -22,9 +32,10 @@ interface Rule {
   readonly known: ReadonlySet<unknown>;
 }
 
-/** Computes the edits that hide the fields of a document. */
+/** Hides the fields of a document. */
 export class FieldHider {
-  readonly isEmpty: boolean;
+  /** The fields that it looks at. */
+  readonly patterns: readonly Pattern[];
   private readonly settings: EditSettings;
   private readonly rules: readonly Rule[];
   /** The rules for the fields that `rename` gives a hidden name, under the names that they are received with. */
@@ -47,52 +58,52 @@ export class FieldHider {
         .filter((from) => rename[from] === rule.pattern[0])
         .map((from) => ({ ...rule, name: from })),
     );
-    this.isEmpty = this.rules.length === 0;
+    this.patterns = [...this.rules.map(({ pattern }) => pattern), ...this.beforeRename.map(({ name }) => [name])];
   }
 
   /**
    * @param hidden Receives the values that are replaced.
    * @throws A permanent error if the document has a field in another letter case or with outer spaces.
    */
-  editsOf(document: JsonValue, hidden: HiddenValue[] = []): FieldEdit[] {
-    for (const rule of this.beforeRename) checkSpelling(document, rule.name, rule, []);
+  apply(document: JsonEditor, hidden: HiddenValue[]): void {
+    const { index } = document;
+    for (const rule of this.beforeRename) checkSpelling(index, ROOT_NODE, rule.name, rule);
+    for (const rule of this.rules) this.applyRule(document, ROOT_NODE, rule, 0, hidden);
+  }
 
-    const edits: FieldEdit[] = [];
-    for (const rule of this.rules) {
-      const { action, name } = rule;
-      for (const [path, value] of matches(document, rule)) {
-        if (action === "remove") edits.push({ path, value: undefined });
-        else if (value !== null) {
-          const replacement = hide(action, value, this.settings);
-          hidden.push({ action, name, value, replacement });
-          edits.push({ path, value: writeJson(replacement) });
-        }
-      }
+  /** Follows a rule's pattern from `depth` on. As in `keep`, a name in place of an array applies to each of its items. */
+  private applyRule(document: JsonEditor, node: number, rule: Rule, depth: number, hidden: HiddenValue[]): void {
+    const { index } = document;
+    const step = rule.pattern[depth];
+    if (step === undefined) this.hideValue(document, node, rule, hidden);
+    else if (index.kind(node) === FieldKind.array && typeof step !== "number") {
+      for (let item = index.first(node); item !== NO_NODE; item = index.next(item))
+        this.applyRule(document, item, rule, step === EACH ? depth + 1 : depth, hidden);
+    } else if (step !== EACH) {
+      const child = index.child(node, step);
+      checkSpelling(index, node, step, rule);
+      if (child !== NO_NODE) this.applyRule(document, child, rule, depth + 1, hidden);
     }
-    return edits;
+  }
+
+  private hideValue(document: JsonEditor, node: number, { action, name }: Rule, hidden: HiddenValue[]): void {
+    if (action === "remove") document.replace(node, undefined);
+    else if (document.index.kind(node) !== FieldKind.null) {
+      const value = document.index.value(node);
+      const replacement = hide(action, value, this.settings);
+      hidden.push({ action, name, value, replacement });
+      document.replace(node, writeJson(replacement));
+    }
   }
 }
 
-/** Yields the fields that match a rule. As in `keep`, a name in place of an array applies to each of its items. */
-function* matches(value: JsonValue, rule: Rule, path: JsonPath = [], depth = 0): Generator<[JsonPath, JsonValue]> {
-  const step = rule.pattern[depth];
-  if (step === undefined) yield [path, value];
-  else if (isJsonArray(value) && typeof step !== "number") {
-    const next = step === EACH ? depth + 1 : depth;
-    for (const [index, item] of value.entries()) yield* matches(item, rule, [...path, index], next);
-  } else if (step !== EACH) {
-    const child = childOf(value, step);
-    checkSpelling(value, step, rule, path);
-    if (child !== undefined) yield* matches(child, rule, [...path, step], depth + 1);
-  }
-}
-
-function checkSpelling(parent: JsonValue, step: unknown, rule: Rule, path: JsonPath): void {
-  if (typeof step !== "string" || !isJsonObject(parent)) return;
+function checkSpelling(index: JsonIndex, parent: number, step: string | number, rule: Rule): void {
+  if (typeof step !== "string" || index.kind(parent) !== FieldKind.object) return;
   // Removing one of two spellings is how a user resolves them.
-  if (parent.has(step) && rule.action === "remove") return;
-  const other = otherSpellings(parent, step).find((name) => !rule.known.has(name));
-  if (other !== undefined) throw misspelledField(rule.action, rule.name, [...path, other]);
+  if (rule.action === "remove" && index.member(parent, step) !== NO_NODE) return;
+
+  const other = otherSpellings(index.keys(parent), step).find((name) => !rule.known.has(name));
+  if (other !== undefined) throw misspelledField(rule.action, rule.name, [...index.path(parent), other]);
 }
 
 /** Returns what takes the place of a value. */
@@ -102,7 +113,7 @@ export function hide(action: HiddenValue["action"], value: JsonValue, settings: 
 
 /** A number is hashed as its digits, so that it matches the same value from a CSV file. */
 export function digest(text: string, { hash_key: key }: Pick<EditSettings, "hash_key">): string {
-  return (key ? createHmac("sha256", key) : createHash("sha256")).update(text).digest("hex");
+  return key ? createHmac("sha256", key).update(text).digest("hex") : hash("sha256", text);
 }
 
 function mask(value: JsonValue, keepLast: number): string {

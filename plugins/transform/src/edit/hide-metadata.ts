@@ -1,8 +1,8 @@
 /** Hides the copies of a hashed or masked value that a message has in its key, its headers and its id. */
-import { idFromText, Message, type MessageId, type MiddlewareContext } from "@mqb/sdk";
+import { idFromText, Message, type MessageId, type Metadata, type MiddlewareContext } from "@mqb/sdk";
 import { ChangeStep, idFromHex, RECEIVED_PREFIX } from "@mqb/sdk/unstable";
-import type { EditSettings } from "./edit-options.ts";
-import { errors } from "./errors.ts";
+import type { EditSettings } from "./options.ts";
+import { errors } from "../errors.ts";
 import { HiddenValues, MIN_PART_LENGTH } from "./hidden-values.ts";
 import { digest, type HiddenValue } from "./hide-fields.ts";
 import { BINARY_KEY, KEY, KeyHider } from "./hide-key.ts";
@@ -28,15 +28,18 @@ export class MetadataHider {
     this.keys = new KeyHider(settings, context);
   }
 
+  /** Whether a message has a place for a copy. If not, `apply` would return it unchanged. */
+  mayHaveCopies(metadata: Metadata, hidden: readonly HiddenValue[]): boolean {
+    for (const name of metadata.keys()) if (!STRUCTURAL.test(name)) return true;
+    return hidden.some(({ value }) => typeof value === "string" && value.length >= UUID_LENGTH);
+  }
+
   /**
    * Gives each copy of a value what the field got. A sender's header stays marked as the sender's.
    * @throws A permanent error if a key cannot be hidden.
    */
   apply(message: Message, hidden: readonly HiddenValue[]): Message {
-    const mayBeId = ({ value }: HiddenValue): boolean => typeof value === "string" && value.length >= UUID_LENGTH;
     const entries = [...message.metadata].filter(([name]) => !STRUCTURAL.test(name));
-    if (entries.length === 0 && !hidden.some(mayBeId)) return message;
-
     const values = new HiddenValues(hidden, this.settings);
     let metadata: Map<string, string> | undefined;
     let hidesId = values.get(message.id) !== undefined;

@@ -1,6 +1,6 @@
 import { field, integer } from "@mqb/sdk";
 import * as z from "zod";
-import { NEEDS_JSON } from "./config.ts";
+import { NEEDS_JSON } from "../config.ts";
 
 /** A comma separates fields, except in a quoted key. */
 const LISTED_PATH = /(?:^|,)((?:\["(?:[^"\\]|\\.)*"\]|\['(?:[^'\\]|\\.)*'\]|[^,])*)/gs;

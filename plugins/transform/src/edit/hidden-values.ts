@@ -1,7 +1,7 @@
 /** Finds the hashed and masked values of a message in other text, such as a header. */
 import { isJsonArray, isJsonObject, type JsonValue, tryParse, writeJson } from "@mqb/json";
 import { foldName } from "@mqb/sdk/unstable";
-import type { EditSettings } from "./edit-options.ts";
+import type { EditSettings } from "./options.ts";
 import { textOf } from "./field-patterns.ts";
 import { type HiddenValue, hide } from "./hide-fields.ts";
 
