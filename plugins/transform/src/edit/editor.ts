@@ -88,8 +88,10 @@ export class Editor {
 
     const set = this.setters.map(({ path }) => path);
     const times = this.epochs.map(({ pattern }) => pattern);
-    this.epochReadsEdits = anyOverlaps(set, times);
-    this.hiderReadsEdits = anyOverlaps([...set, ...times], this.hider.patterns);
+    // What `set` copies from a wrapped payload has not been checked for duplicate keys.
+    const written = settings.wrap == null ? set : [[]];
+    this.epochReadsEdits = anyOverlaps(written, times);
+    this.hiderReadsEdits = anyOverlaps([...written, ...times], this.hider.patterns);
     this.editsFields = set.length + times.length + this.hider.patterns.length > 0;
   }
 
