@@ -1,17 +1,13 @@
 /** Writes the values of a `JsonIndex` as `writeJson` writes their trees. What is written that way already is only copied. */
 import type { ByteSink } from "@mqb/core/plugin";
-import { GrowingBuffer } from "@mqb/core/unstable";
+import { COLON, COMMA, QUOTE } from "./ascii.ts";
 import { FieldKind } from "./fields.ts";
 import type { JsonIndex } from "./json-index.ts";
-import { NO_NODE } from "./json-scanner.ts";
+import { NO_NODE } from "./json-records.ts";
 import { writeJson } from "./write.ts";
 
-const [QUOTE, COMMA, COLON] = [0x22, 0x2c, 0x3a];
 /** Matches all but the ASCII characters that need no escape. */
 const NOT_PLAIN = /[^ !#-[\]-~]/;
-const MAX_KEPT_SCRATCH = 1024 * 1024;
-
-let scratch: GrowingBuffer | undefined;
 
 /** Appends a value without whitespace, repeated keys and optional escapes. Numbers keep their text. */
 export function writeCompact(index: JsonIndex, node: number, out: ByteSink): void {
@@ -49,19 +45,6 @@ export function writeString(text: string, out: ByteSink): void {
     out.ascii(text);
     out.byte(QUOTE);
   }
-}
-
-/** Returns what `write` appends, in a new buffer. */
-export function collectBytes(write: (out: ByteSink) => void): Buffer {
-  // A nested call must not get the same buffer.
-  const out = scratch ?? new GrowingBuffer();
-  scratch = undefined;
-  out.length = 0;
-  write(out);
-
-  if (out.length > MAX_KEPT_SCRATCH) return out.written();
-  scratch = out;
-  return Buffer.from(out.written());
 }
 
 /** Returns a key and a colon. Keep the result, and append it with `constant`. */

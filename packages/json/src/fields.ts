@@ -161,7 +161,8 @@ function indexOfKey(node: TrieNode, bytes: Uint8Array, start: number, end: numbe
   return -1;
 }
 
-function kindOf(first: number): number {
+/** The `FieldKind` of a value that starts with this byte. */
+export function kindOf(first: number): number {
   if (first === QUOTE) return FieldKind.string;
   if (first === OPEN_OBJECT) return FieldKind.object;
   if (first === OPEN_ARRAY) return FieldKind.array;

@@ -4,13 +4,15 @@
  */
 
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
-export { collectBytes, encodeKey, writeCompact, writeKey, writeString } from "./compact.ts";
+export { collectBytes } from "./collect.ts";
+export { encodeKey, writeCompact, writeKey, writeString } from "./compact.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";
 export { type FieldEdit, JsonEditor, spliceFields } from "./json-editor.ts";
 export { JsonIndex } from "./json-index.ts";
-export { NO_NODE, type ParseOptions, ROOT_NODE } from "./json-scanner.ts";
+export { NO_NODE, ROOT_NODE } from "./json-records.ts";
+export type { ParseOptions } from "./json-scanner.ts";
 export {
   depthError,
   type HeapLimits,

@@ -3,7 +3,8 @@ import { GrowingBuffer } from "@mqb/core/unstable";
 import { encodeKey } from "./compact.ts";
 import { FieldKind } from "./fields.ts";
 import { JsonIndex } from "./json-index.ts";
-import { NO_NODE, type ParseOptions, RECORD_SIZE, ROOT_NODE } from "./json-scanner.ts";
+import { NO_NODE, RECORD_SIZE, ROOT_NODE } from "./json-records.ts";
+import type { ParseOptions } from "./json-scanner.ts";
 import type { JsonPath } from "./path.ts";
 
 /** An edit of one field: its new value as JSON, or `undefined` to remove it. */

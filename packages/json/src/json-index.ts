@@ -6,9 +6,7 @@ import {
   FIRST,
   FLAGS,
   HAS_DUPLICATES,
-  hashKey,
   IRREGULAR,
-  JsonScanner,
   KEY_ENCODED,
   KEY_END,
   KEY_HASH,
@@ -17,11 +15,11 @@ import {
   NEXT,
   NO_NODE,
   PARENT,
-  type ParseOptions,
   ROOT_NODE,
   SKIPPED,
   START,
-} from "./json-scanner.ts";
+} from "./json-records.ts";
+import { hashKey, JsonScanner, type ParseOptions } from "./json-scanner.ts";
 import { JsonNumber } from "./number.ts";
 import type { JsonPath } from "./path.ts";
 import { readString } from "./read.ts";

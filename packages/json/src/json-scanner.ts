@@ -1,8 +1,47 @@
 /** The one pass over a document that validates it and records where each value is. `JsonIndex` reads the records. */
 import { isUtf8 } from "node:buffer";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  LETTER_E,
+  LETTER_U,
+  LOWER_CASE,
+  MAX_ASCII,
+  MINUS,
+  NINE,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  PLUS,
+  POINT,
+  QUOTE,
+  SLASH,
+  SPACE,
+  ZERO,
+} from "./ascii.ts";
 import { framingError, jsonErrors } from "./errors.ts";
-import { FieldKind } from "./fields.ts";
+import { FieldKind, kindOf } from "./fields.ts";
+import {
+  ENCODED,
+  END,
+  FIRST,
+  FLAGS,
+  HAS_DUPLICATES,
+  IRREGULAR,
+  KEY_ENCODED,
+  KEY_END,
+  KEY_HASH,
+  KEY_START,
+  NEXT,
+  NO_NODE,
+  PARENT,
+  RECORD_SIZE,
+  SKIPPED,
+  START,
+} from "./json-records.ts";
 import {
   depthError,
   heapLimits,
@@ -22,49 +61,6 @@ export interface ParseOptions {
   readonly duplicateKeys?: "last" | "reject";
 }
 
-/** In place of a node that does not exist. */
-export const NO_NODE = -1;
-/** The node of the whole document. */
-export const ROOT_NODE = 0;
-
-// The slots of a node's record. A node is the offset of its record in the table.
-export const FLAGS = 0;
-export const START = 1;
-export const END = 2;
-export const KEY_START = 3;
-export const KEY_END = 4;
-export const KEY_HASH = 5;
-export const PARENT = 6;
-export const FIRST = 7;
-export const NEXT = 8;
-export const RECORD_SIZE = 9;
-
-// The low bits of the flags are a `FieldKind`.
-export const KIND_MASK = 7;
-/** `writeJson` might write the value differently: it has whitespace, a duplicate key or an optional escape. */
-export const IRREGULAR = 8;
-export const HAS_DUPLICATES = 16;
-/** A string has an escape or a byte that is not ASCII. */
-export const ENCODED = 32;
-export const KEY_ENCODED = 64;
-/** The members or items are not recorded yet. */
-export const SKIPPED = 128;
-
-const QUOTE = 0x22;
-const PLUS = 0x2b;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const POINT = 0x2e;
-const SLASH = 0x2f;
-const ZERO = 0x30;
-const COLON = 0x3a;
-const OPEN_ARRAY = 0x5b;
-const BACKSLASH = 0x5c;
-const CLOSE_ARRAY = 0x5d;
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
-const SPACE = 0x20;
-const MAX_ASCII = 0x7f;
 /** An object with more members gets a hash table of its keys. */
 const MAX_LISTED_MEMBERS = 32;
 const INITIAL_SLOTS = 256 * RECORD_SIZE;
@@ -201,16 +197,14 @@ export class JsonScanner {
   private value(node: number, at: number, depth: number): number {
     if (++this.values > this.maxValues) throw jsonErrors.TOO_MANY_VALUES({ limit: this.maxValues });
 
-    const first = this.byteAt(at);
+    const first = at < this.end ? this.bytes[at]! : 0;
     let end: number;
     if (first === QUOTE) end = this.string(node, at);
+    else if (first < COLON) end = this.number(node, at);
     else if (first === OPEN_OBJECT || first === OPEN_ARRAY) {
       this.table[node + FLAGS]! |= first === OPEN_OBJECT ? FieldKind.object : FieldKind.array;
       end = this.isLazy && depth > 0 ? this.skip(node, at) : this.container(node, at, depth + 1);
-    } else if (first === 0x74) end = this.literal(node, at, "true", FieldKind.true);
-    else if (first === 0x66) end = this.literal(node, at, "false", FieldKind.false);
-    else if (first === 0x6e) end = this.literal(node, at, "null", FieldKind.null);
-    else end = this.number(node, at);
+    } else end = this.literal(node, at);
 
     const { table } = this;
     table[node + START] = at;
@@ -239,18 +233,19 @@ export class JsonScanner {
   }
 
   private members(object: number, at: number, depth: number): number {
-    if (this.byteAt(at) === CLOSE_OBJECT) return at + 1;
+    const { bytes, end } = this;
+    if (isAt(bytes, at, end, CLOSE_OBJECT)) return at + 1;
 
     // Two Bloom filters of the keys so far, which rule out a duplicate without a search.
     let lowBits = 0;
     let highBits = 0;
     let link = object + FIRST;
     for (let count = 0; ; count++) {
-      if (this.byteAt(at) !== QUOTE) throw this.expected("a key", at);
+      if (!isAt(bytes, at, end, QUOTE)) at = this.skipTo(QUOTE, at, "a key");
       const member = this.add(object);
-      at = this.skipWhitespace(this.key(member, at));
-      if (this.byteAt(at) !== COLON) throw this.expected("a colon", at);
-      at = this.skipWhitespace(this.value(member, this.skipWhitespace(at + 1), depth));
+      at = this.key(member, at);
+      if (!isAt(bytes, at, end, COLON)) at = this.skipTo(COLON, at, "a colon");
+      at = this.value(member, bytes[at + 1]! > SPACE ? at + 1 : this.skipWhitespace(at + 1), depth);
 
       const hash = this.table[member + KEY_HASH]!;
       const low = 1 << hash;
@@ -262,15 +257,18 @@ export class JsonScanner {
       this.table[link] = member;
       link = member + NEXT;
 
-      const next = this.byteAt(at);
-      if (next === CLOSE_OBJECT) return at + 1;
-      if (next !== COMMA) throw this.expected("a comma or }", at);
-      at = this.skipWhitespace(at + 1);
+      if (!isAt(bytes, at, end, COMMA)) {
+        at = this.skipWhitespace(at);
+        if (isAt(bytes, at, end, CLOSE_OBJECT)) return at + 1;
+        at = this.skipTo(COMMA, at, "a comma or }");
+      }
+      at++;
     }
   }
 
   private items(array: number, at: number, depth: number): number {
-    if (this.byteAt(at) === CLOSE_ARRAY) return at + 1;
+    const { bytes, end } = this;
+    if (isAt(bytes, at, end, CLOSE_ARRAY)) return at + 1;
 
     for (let link = array + FIRST; ; ) {
       const item = this.add(array);
@@ -278,9 +276,8 @@ export class JsonScanner {
       link = item + NEXT;
       at = this.skipWhitespace(this.value(item, at, depth));
 
-      const next = this.byteAt(at);
-      if (next === CLOSE_ARRAY) return at + 1;
-      if (next !== COMMA) throw this.expected("a comma or ]", at);
+      if (isAt(bytes, at, end, CLOSE_ARRAY)) return at + 1;
+      if (!isAt(bytes, at, end, COMMA)) throw this.expected("a comma or ]", at);
       at = this.skipWhitespace(at + 1);
     }
   }
@@ -295,7 +292,7 @@ export class JsonScanner {
       hash = Math.imul(hash ^ byte, FNV_PRIME);
     }
 
-    if (this.byteAt(at) === QUOTE) at++;
+    if (isAt(bytes, at, end, QUOTE)) at++;
     else {
       at = this.string(member, open);
       table[member + FLAGS] = KEY_ENCODED;
@@ -334,7 +331,7 @@ export class JsonScanner {
     for (let at = from; at < close; at++) {
       if (bytes[at] !== BACKSLASH) continue;
       at++;
-      if (bytes[at] !== 0x75 && bytes[at] !== SLASH) continue;
+      if (bytes[at] !== LETTER_U && bytes[at] !== SLASH) continue;
       flags |= IRREGULAR;
       this.irregularities++;
       break;
@@ -346,15 +343,19 @@ export class JsonScanner {
 
   /** Takes the longest number, so that the caller reports the rest of `1.` or `01`. */
   private number(node: number, start: number): number {
-    const first = this.byteAt(start) === MINUS ? start + 1 : start;
-    let at = this.byteAt(first) === ZERO ? first + 1 : this.skipDigits(first);
+    const { bytes, end } = this;
+    const first = isAt(bytes, start, end, MINUS) ? start + 1 : start;
+    let at = isAt(bytes, first, end, ZERO) ? first + 1 : skipDigits(bytes, first, end);
     if (at === first) throw this.expected("a value", start);
 
-    if (this.byteAt(at) === POINT && isDigit(this.byteAt(at + 1))) at = this.skipDigits(at + 2);
-    if ((this.byteAt(at) | 0x20) === 0x65) {
-      const sign = this.byteAt(at + 1);
-      const digits = sign === PLUS || sign === MINUS ? at + 2 : at + 1;
-      if (isDigit(this.byteAt(digits))) at = this.skipDigits(digits);
+    if (isAt(bytes, at, end, POINT)) {
+      const fractionEnd = skipDigits(bytes, at + 1, end);
+      if (fractionEnd > at + 1) at = fractionEnd;
+    }
+    if (at < end && (bytes[at]! | LOWER_CASE) === LETTER_E) {
+      const digits = isAt(bytes, at + 1, end, PLUS) || isAt(bytes, at + 1, end, MINUS) ? at + 2 : at + 1;
+      const exponentEnd = skipDigits(bytes, digits, end);
+      if (exponentEnd > digits) at = exponentEnd;
     }
 
     if (at - start > MAX_SHORT_NUMBER) this.values += VALUES_PER_CONTAINER - 1;
@@ -362,9 +363,12 @@ export class JsonScanner {
     return at;
   }
 
-  private literal(node: number, at: number, word: string, kind: number): number {
-    for (let i = 1; i < word.length; i++)
-      if (this.byteAt(at + i) !== word.charCodeAt(i)) throw this.expected("a value", at);
+  private literal(node: number, at: number): number {
+    const { bytes, end } = this;
+    const kind = kindOf(bytes[at]!);
+    const word = kind === FieldKind.true ? "true" : kind === FieldKind.false ? "false" : "null";
+    for (let i = 0; i < word.length; i++)
+      if (!isAt(bytes, at + i, end, word.charCodeAt(i))) throw this.expected("a value", at);
 
     this.table[node + FLAGS]! |= kind;
     return at + word.length;
@@ -407,22 +411,18 @@ export class JsonScanner {
     this.irregularities++;
   }
 
-  private byteAt(at: number): number {
-    return at < this.end ? this.bytes[at]! : 0;
-  }
-
-  private skipDigits(at: number): number {
-    while (isDigit(this.byteAt(at))) at++;
-    return at;
-  }
-
   private skipWhitespace(at: number): number {
-    return this.byteAt(at) > SPACE ? at : this.countWhitespace(at);
-  }
+    if (at >= this.end || this.bytes[at]! > SPACE) return at;
 
-  private countWhitespace(at: number): number {
     this.irregularities++;
     return skipJsonWhitespace(this.bytes, at, this.end);
+  }
+
+  /** Skips whitespace, after which `byte` must follow. */
+  private skipTo(byte: number, from: number, expected: string): number {
+    const at = this.skipWhitespace(from);
+    if (!isAt(this.bytes, at, this.end, byte)) throw this.expected(expected, at);
+    return at;
   }
 
   private expected(expected: string, at: number): Error {
@@ -437,6 +437,11 @@ export function hashKey(key: string): number {
   return hash;
 }
 
-function isDigit(byte: number): boolean {
-  return byte >= ZERO && byte <= ZERO + 9;
+function isAt(bytes: Uint8Array, at: number, end: number, byte: number): boolean {
+  return at < end && bytes[at] === byte;
+}
+
+function skipDigits(bytes: Uint8Array, at: number, end: number): number {
+  while (at < end && bytes[at]! >= ZERO && bytes[at]! <= NINE) at++;
+  return at;
 }

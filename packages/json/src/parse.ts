@@ -1,7 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { MAX_JSON_DEPTH, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import { JsonIndex } from "./json-index.ts";
-import { type ParseOptions, ROOT_NODE } from "./json-scanner.ts";
+import { ROOT_NODE } from "./json-records.ts";
+import type { ParseOptions } from "./json-scanner.ts";
 import { depthError, isLimitError } from "./limits.ts";
 import { isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
 
