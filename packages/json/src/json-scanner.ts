@@ -69,6 +69,7 @@ const MAX_KEPT_SLOTS = 1024 * INITIAL_SLOTS;
 const FNV_PRIME = 16777619;
 /** Random, so that a sender cannot choose keys that collide. */
 const HASH_SEED = (Math.random() * 2 ** 31) | 0;
+const LITERALS: Record<number, string> = { [FieldKind.true]: "true", [FieldKind.false]: "false" };
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const NO_OPTIONS: ParseOptions = {};
 /** Scratch memory for `scanJsonValue`, which keeps nothing in it between calls. */
@@ -366,7 +367,7 @@ export class JsonScanner {
   private literal(node: number, at: number): number {
     const { bytes, end } = this;
     const kind = kindOf(bytes[at]!);
-    const word = kind === FieldKind.true ? "true" : kind === FieldKind.false ? "false" : "null";
+    const word = LITERALS[kind] ?? "null";
     for (let i = 0; i < word.length; i++)
       if (!isAt(bytes, at + i, end, word.charCodeAt(i))) throw this.expected("a value", at);
 

@@ -49,6 +49,7 @@ export const flatten = defineMiddleware<Settings>({
   },
   schema: flattenSchema,
   readOnly: true,
+  unsafeBufferReuse: true,
   effects: () => ({ writes: { payload: ["payload"] } }),
   describe,
   ...batchStage(({ separator }: Settings, context) => createStage(separator, context)),

@@ -13,6 +13,7 @@ export const edit = defineMiddleware<EditSettings>({
     "Renames, sets, computes, converts, hashes, masks, removes and selects JSON fields, in this order, and sets metadata",
   schema: editSchema,
   readOnly: true,
+  unsafeBufferReuse: true,
   effects,
   describe(table, settings, context) {
     const edited = {

@@ -15,6 +15,9 @@ import { misspelledField, otherSpellings } from "@mqb/sdk/unstable";
 import { EACH, type Pattern, parsePattern, textOf } from "./field-patterns.ts";
 import type { EditSettings } from "./options.ts";
 
+/** Without one, the UTF-16 code units of a text are its characters. */
+const SURROGATE = /[\ud800-\udfff]/;
+
 /** A value that `hash` or `mask` has replaced. */
 export interface HiddenValue {
   readonly action: "hash" | "mask";
@@ -118,7 +121,9 @@ export function digest(text: string, { hash_key: key }: Pick<EditSettings, "hash
 
 function mask(value: JsonValue, keepLast: number): string {
   if (typeof value === "boolean" || isJsonObject(value) || isJsonArray(value)) return "****";
-  const characters = Array.from(textOf(value));
+  const text = textOf(value);
+  const characters = SURROGATE.test(text) ? Array.from(text) : text;
   const hidden = characters.length > keepLast ? characters.length - keepLast : characters.length;
-  return "*".repeat(hidden) + characters.slice(hidden).join("");
+  const kept = characters.slice(hidden);
+  return "*".repeat(hidden) + (typeof kept === "string" ? kept : kept.join(""));
 }
