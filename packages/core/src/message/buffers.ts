@@ -67,15 +67,18 @@ export class GrowingBuffer {
     this.put(source);
   }
 
-  /** Appends `source[start .. end)`. It is fastest if consecutive calls have the same source. */
-  copy(source: Uint8Array, start: number, end: number): void {
+  /**
+   * Appends `source[start .. end)`. It is fastest if consecutive calls have the same source.
+   * @param view A view of all of `source`, which makes alternating between sources as fast.
+   */
+  copy(source: Uint8Array, start: number, end: number, view?: DataView): void {
     const size = end - start;
     const into = this.reserve(size);
     const at = this.length;
     if (size > MAX_WORD_LOOP_BYTES) into.set(source.subarray(start, end), at);
     else if (size < 2 * WORD) for (let i = 0; i < size; i++) into[at + i] = source[start + i]!;
     else {
-      const from = this.sourceWords.of(source);
+      const from = view ?? this.sourceWords.of(source);
       const to = this.targetWords.of(into);
       for (let i = 0; i < size - WORD; i += WORD) to.setUint32(at + i, from.getUint32(start + i, true), true);
       // The last word may overlap the previous one.
