@@ -1,7 +1,8 @@
 import type { ColumnDescription, ColumnType } from "@mqb/sdk/tables";
 import type { SchemaTree, TimeUnit } from "hyparquet";
 import { type FieldType, formatFields, MAX_PRECISION, NULL_TYPE, parseFields } from "./field-type.ts";
-import { FRACTION_DIGITS, hasItemField } from "./to-json.ts";
+import { FRACTION_DIGITS } from "./json-values.ts";
+import { hasItemField } from "./to-json.ts";
 
 const NATIVE_KEY = "type";
 

@@ -18,10 +18,10 @@ export const parquetErrors = defineErrors("MQB_PARQUET", {
     message: (p) => `${p.source}: the column "${p.column}" has the unsupported type ${p.type}`,
     hint: "export the column as JSON or as a string",
   }),
-  ROW_GROUP_TOO_LARGE: errorRow<{ source: string; limit: number }>({
+  TOO_LARGE: errorRow<{ source: string; limit: number }>({
     kind: "permanent",
-    message: (p) => `${p.source} has a row group of more than ${p.limit} bytes when decoded`,
-    hint: "write the file with smaller row groups",
+    message: (p) => `${p.source} needs more than ${p.limit} bytes to decode one row and its pages`,
+    hint: "check that the file is not corrupt, or write it with smaller pages",
   }),
   INVALID_ROW: errorRow<{ reason: string }>({
     kind: "permanent",

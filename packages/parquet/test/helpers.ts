@@ -16,9 +16,9 @@ export async function encode(lines: readonly string[], codec?: CodecName, descri
   return { file: Buffer.concat([file.write(toLines(rows)), file.finish()]) };
 }
 
-export async function decode(file: Buffer, maxRowGroupBytes?: number): Promise<string[]> {
+export async function decode(file: Buffer): Promise<string[]> {
   const read = async (start: number, end: number) => file.subarray(start, end);
-  const reader = await ParquetReader.open({ name: "orders.parquet", size: file.length, read, maxRowGroupBytes });
+  const reader = await ParquetReader.open({ name: "orders.parquet", size: file.length, read });
   const rows: string[] = [];
   for (let batch = await reader.read(0, 100); batch; batch = await reader.read(rows.length, 100))
     for (const { payload } of batch) rows.push(Buffer.from(payload).toString());

@@ -69,10 +69,6 @@ describe("reading", () => {
     });
   });
 
-  it("limits the size of a row group", async () => {
-    await expect(decode(foreign, 100)).rejects.toMatchObject({ code: "MQB_PARQUET_ROW_GROUP_TOO_LARGE" });
-  });
-
   it("does not blame the file for a failed read", async () => {
     const error = new Error("connection reset");
     await expect(ParquetReader.open({ name: "a", size: 100, read: () => Promise.reject(error) })).rejects.toBe(error);

@@ -225,7 +225,7 @@ export class FileDecoder {
   private async openParquet(file: DataFile, wholeBytes: number, signal?: AbortSignal): Promise<ParquetReader> {
     const { cipher, bucket } = this;
     const limit = this.checkSize(file);
-    const source = { name: file.name, maxRowGroupBytes: limit === Infinity ? undefined : limit };
+    const source = { name: file.name, maxPageBytes: limit === Infinity ? undefined : limit };
     if (!cipher && file.size > wholeBytes) {
       const read = (start: number, end: number) => download(bucket, file, start, end, signal);
       return ParquetReader.open({ ...source, size: file.size, read });
