@@ -1,11 +1,12 @@
 import { crc32 } from "node:zlib";
+import { BufferPool } from "@mqb/sdk/unstable";
 import type { ColumnMetaData, PageHeader } from "hyparquet";
 import type { ChunkStream } from "./chunk-stream.ts";
 import type { DecodedPage } from "./column-cursor.ts";
 import { Damage } from "./damage.ts";
 import { decodeRuns, type Integers } from "./hybrid-runs.ts";
 import type { Writer } from "./json-scalars.ts";
-import type { PageBudget } from "./page-budget.ts";
+import { type PageBudget, PageMemory } from "./page-budget.ts";
 import type { PageLibrary } from "./page-library.ts";
 import { decodeValues, type ValueContext, viewOf } from "./page-values.ts";
 import { countLevel, type DataPage, entriesOf, splitPage } from "./pages.ts";
@@ -36,6 +37,7 @@ export class ChunkReader {
   private readonly metadata: ColumnMetaData;
   private readonly stream: ChunkStream;
   private readonly group: GroupContext;
+  private readonly pool = new BufferPool(1);
   private startedRows = 0;
   private dictionary: { readonly length: number; readonly write: Writer<number> } | undefined;
 
@@ -79,13 +81,8 @@ export class ChunkReader {
       return;
     }
 
-    let reserved = 0;
-    const reserve = (bytes: number): void => {
-      reserved += bytes;
-      budget.reserve(bytes);
-    };
-    const release = (): void => budget.release(reserved);
-    reserve(Math.max(storedSize, size, entries * BYTES_PER_ENTRY, BYTES_PER_PAGE));
+    const memory = new PageMemory(budget, this.pool);
+    memory.reserve(Math.max(storedSize, size, entries * BYTES_PER_ENTRY, BYTES_PER_PAGE));
 
     const body = await stream.take(storedSize);
     if (header.crc !== undefined && crc32(body) !== header.crc >>> 0) {
@@ -93,9 +90,9 @@ export class ChunkReader {
       throw new Damage(`a page of the column ${name} does not match its checksum`);
     }
 
-    const context = { library, type: metadata.type, typeLength: column.typeLength, reserve };
+    const context = { library, type: metadata.type, typeLength: column.typeLength, memory };
     if (isDictionary) this.loadDictionary(library.decompress(body, size, metadata.codec), entries, context);
-    else this.appendPage(splitPage(header, body, column.depth, metadata.codec, library), context, release);
+    else this.appendPage(splitPage(header, body, column.depth, metadata.codec, library), context);
   }
 
   /** A header does not state its size, so one that fails to parse may only be incomplete. */
@@ -119,10 +116,10 @@ export class ChunkReader {
   private loadDictionary(bytes: Uint8Array, length: number, context: ValueContext): void {
     if (length === 0) return;
     const values = decodeValues(bytes, "PLAIN", length, context);
-    this.dictionary = { length, write: this.column.bind(values, context.reserve) };
+    this.dictionary = { length, write: this.column.bind(values, context.memory) };
   }
 
-  private appendPage(page: DataPage, context: ValueContext, release: () => void): void {
+  private appendPage(page: DataPage, context: ValueContext): void {
     const { cursor, depth } = this.column;
     const { entries, repetitions, definitions } = page;
     const { firstRow } = this.group;
@@ -132,7 +129,7 @@ export class ChunkReader {
     const rowsToSkip = firstRow - this.startedRows;
     this.startedRows += countLevel(repetitions, 0, entries);
     if (entries === 0 || this.startedRows <= firstRow) {
-      release();
+      context.memory.release();
       return;
     }
 
@@ -147,7 +144,7 @@ export class ChunkReader {
       firstValue: countLevel(definitions, depth.definition, firstEntry),
       indices,
       write,
-      release,
+      memory: context.memory,
     });
   }
 
@@ -157,7 +154,7 @@ export class ChunkReader {
     const bytes = page.valueBytes();
     if (page.encoding !== "PLAIN_DICTIONARY" && page.encoding !== "RLE_DICTIONARY") {
       const values = decodeValues(bytes, page.encoding, count, context);
-      return { indices: undefined, write: this.column.bind(values, context.reserve) };
+      return { indices: undefined, write: this.column.bind(values, context.memory) };
     }
 
     const { dictionary } = this;

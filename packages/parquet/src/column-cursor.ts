@@ -1,6 +1,7 @@
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { Integers } from "./hybrid-runs.ts";
 import type { Writer } from "./json-scalars.ts";
+import type { PageMemory } from "./page-budget.ts";
 
 /** A decoded data page. See `DataPage` for its levels. */
 export interface DecodedPage {
@@ -15,8 +16,8 @@ export interface DecodedPage {
   readonly indices: Integers | undefined;
   /** Writes the value at an index of the dictionary, or else of the page. */
   readonly write: Writer<number>;
-  /** Called after the last entry. */
-  release(): void;
+  /** Is released after the last entry. */
+  readonly memory: PageMemory;
 }
 
 /** Walks the entries of one column. It holds the pages that were appended and not yet passed. */
@@ -66,7 +67,7 @@ export class ColumnCursor {
   private advance(page: DecodedPage): void {
     if (++this.entry < page.entries) this.readLevels(page);
     else {
-      page.release();
+      page.memory.release();
       this.enter(this.waiting.shift());
     }
   }

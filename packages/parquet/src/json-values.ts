@@ -3,14 +3,12 @@ import { Decimal, parseJson, shortestFloat, writeJson } from "@mqb/json";
 import type { SchemaElement, TimeUnit } from "hyparquet";
 import { Damage } from "./damage.ts";
 import { timestampWriter, timeWriter, type Writer, writeDate, writeDouble, writeInteger } from "./json-scalars.ts";
+import type { PageMemory } from "./page-budget.ts";
 import { ByteArrays, type PageValues, viewOf } from "./page-values.ts";
 import { TextPool } from "./text-pool.ts";
 
-/**
- * Returns a writer of the value at an index of a page or dictionary.
- * @param reserve Is told of memory beyond that of `values`.
- */
-export type BindValues = (values: PageValues, reserve: (bytes: number) => void) => Writer<number>;
+/** Returns a writer of the value at an index of a page or dictionary. */
+export type BindValues = (values: PageValues, memory: PageMemory) => Writer<number>;
 
 export const FRACTION_DIGITS: Readonly<Record<TimeUnit, number>> = { MILLIS: 3, MICROS: 6, NANOS: 9 };
 const MAX_SCALE = 1000;
@@ -28,9 +26,9 @@ export function planValues(element: SchemaElement): BindValues {
   };
 }
 
-function bindStrings(values: PageValues, reserve: (bytes: number) => void): Writer<number> {
+function bindStrings(values: PageValues, memory: PageMemory): Writer<number> {
   if (!(values instanceof ByteArrays)) throw new Damage("a column of strings has another value");
-  const pool = new TextPool(values, reserve);
+  const pool = new TextPool(values, memory);
   return (index, out) => pool.write(index, out);
 }
 

@@ -1,3 +1,4 @@
+import { type BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import { parquetErrors } from "./errors.ts";
 
 /** Limits the pages that are in memory together, and the JSON of one list. */
@@ -23,5 +24,37 @@ export class PageBudget {
 
   release(bytes: number): void {
     this.held -= bytes;
+  }
+}
+
+/** The memory of one page or dictionary. */
+export class PageMemory {
+  private readonly budget: PageBudget;
+  private readonly pool: BufferPool;
+  private readonly buffers: GrowingBuffer[] = [];
+  private reserved = 0;
+
+  /** @param pool Passes buffers on to the next page. Pages live so long that garbage collection frees them late. */
+  constructor(budget: PageBudget, pool: BufferPool) {
+    this.budget = budget;
+    this.pool = pool;
+  }
+
+  /** Announces an allocation. Throws if it exceeds the budget. */
+  reserve(bytes: number): void {
+    this.reserved += bytes;
+    this.budget.reserve(bytes);
+  }
+
+  /** Returns a buffer that is valid until `release`. Its size must be covered by `reserve`. */
+  allocate(capacity: number): GrowingBuffer {
+    const buffer = new GrowingBuffer(capacity, this.pool);
+    this.buffers.push(buffer);
+    return buffer;
+  }
+
+  release(): void {
+    this.budget.release(this.reserved);
+    for (const { bytes } of this.buffers) this.pool.release(bytes);
   }
 }

@@ -2,6 +2,7 @@
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { DataReader, Encoding, ParquetType } from "hyparquet";
 import { decodeRuns, type Integers, unpackBits } from "./hybrid-runs.ts";
+import type { PageMemory } from "./page-budget.ts";
 import type { PageLibrary } from "./page-library.ts";
 
 /** The values of a page, without its nulls. A boolean is 0 or 1. */
@@ -13,8 +14,7 @@ export interface ValueContext {
   readonly type: ParquetType;
   /** The size of a `FIXED_LEN_BYTE_ARRAY`. */
   readonly typeLength: number | undefined;
-  /** Announces memory beyond the size of the page. Throws if it is too much. */
-  readonly reserve: (bytes: number) => void;
+  readonly memory: PageMemory;
 }
 
 /** The size of the length before a byte array, or before runs. */
@@ -156,7 +156,7 @@ function addPrefixes(prefixes: Int32Array, suffixes: ByteArrays, context: ValueC
     previousSize = prefix + suffixes.end(index) - suffixes.start(index);
     return previousSize;
   });
-  context.reserve(sharedBytes);
+  context.memory.reserve(sharedBytes);
 
   const out = new GrowingBuffer(sharedBytes + suffixes.bytes.length);
   const view = viewOf(out.bytes);

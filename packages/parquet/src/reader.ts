@@ -1,7 +1,7 @@
-import { isMqbError, type MessageBatch, type Metadata } from "@mqb/sdk";
+import { isMqbError, type MessageBatch } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
-import { GrowingBuffer, slabBatch } from "@mqb/sdk/unstable";
 import type * as Library from "hyparquet";
+import { BatchBuilder } from "./batch-builder.ts";
 import type { ByteRange } from "./chunk-stream.ts";
 import { describeField } from "./column-types.ts";
 import { Damage } from "./damage.ts";
@@ -22,9 +22,6 @@ export interface ParquetSource {
   readonly maxPageBytes?: number | undefined;
 }
 
-const METADATA: Metadata = new Map([["mq_bridge.original_format", "parquet"]]);
-const LINE_FEED = Buffer.from("\n");
-const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 const MIN_FILE_BYTES = 12;
 /** The length of the footer and the magic number. */
 const TRAILER_BYTES = 8;
@@ -56,7 +53,7 @@ export class ParquetReader {
   /** The first row of each group. */
   private readonly groupStarts: number[] = [];
   private readonly rows: RowWriter;
-  private readonly out = new GrowingBuffer();
+  private readonly batch: BatchBuilder;
   private group: OpenGroup | undefined;
 
   private constructor(
@@ -82,6 +79,7 @@ export class ParquetReader {
 
     this.description = { columns: schema.children.flatMap((child) => describeField(child) ?? []), primaryKey: [] };
     this.rows = new RowWriter(schema, source.name);
+    this.batch = new BatchBuilder(this.rows);
     for (const { columns } of this.groups) {
       if (columns.length !== this.rows.columns.length) throw new Damage("a row group does not match its schema");
       for (const column of columns) checkSupport(column, source.name);
@@ -128,24 +126,15 @@ export class ParquetReader {
   }
 
   private async readBatch(group: OpenGroup, max: number): Promise<MessageBatch> {
-    const { out, rows } = this;
-    const starts = new Uint32Array(max);
-    const ends = new Uint32Array(max);
-    let count = 0;
+    const { batch } = this;
+    const end = group.next + max;
 
-    out.length = 0;
-    for (let loaded = 0; count < max && out.length < MAX_BATCH_BYTES; loaded--) {
-      if (loaded === 0) loaded = await group.pages.load(group.next - group.start);
-      starts[count] = out.length;
-      rows.write(group.next++, out);
-      ends[count++] = out.length;
-      out.put(LINE_FEED);
+    batch.clear();
+    while (group.next < end && !batch.isFull) {
+      const loaded = await group.pages.load(group.next - group.start);
+      group.next += batch.addBlock(group.next, Math.min(loaded, end - group.next));
     }
-
-    // The batch gets a copy, because it is still in use when the next one is written.
-    const bytes = Buffer.from(out.written());
-    const slab = { bytes, starts: starts.subarray(0, count), ends: ends.subarray(0, count), terminator: LINE_FEED };
-    return slabBatch(slab, undefined, METADATA);
+    return batch.finish();
   }
 
   /** Opens the group that has `row`, to be read from there on. */

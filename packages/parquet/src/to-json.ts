@@ -40,34 +40,33 @@ export class RowWriter {
   /** The names of all members as JSON. Copying is fastest from a single buffer. */
   private readonly prefixes = new GrowingBuffer();
   private readonly members: readonly Member[];
-  private readonly repeated: readonly ColumnCursor[];
 
   constructor(schema: SchemaTree, source: string) {
     this.source = source;
     this.members = this.planMembers(schema, { definition: 0, repetition: 0 });
-    this.repeated = this.columns.filter(({ depth }) => depth.repetition > 0).map(({ cursor }) => cursor);
+  }
+
+  get fieldCount(): number {
+    return this.members.length;
   }
 
   /**
-   * Appends the next row, which the cursors must have completely.
+   * Appends the next values of the top-level fields from `first` to `end`, exclusive, with their names and the commas
+   * before them. The cursors must have that row completely.
    * @param row Its index in the file, for errors.
    */
-  write(row: number, out: GrowingBuffer): void {
+  writeFields(first: number, end: number, row: number, out: GrowingBuffer): void {
     const { members, prefixes } = this;
-    out.ascii("{");
-    for (const { name, prefixStart, prefixEnd, write } of members) {
-      out.copy(prefixes.bytes, prefixStart, prefixEnd);
+    for (let index = first; index < end; index++) {
+      const member = members[index]!;
+      out.copy(prefixes.bytes, member.prefixStart, member.prefixEnd);
       try {
-        write(out);
+        member.write(out);
       } catch (error) {
         if (isMqbError(error) && error.code === "MQB_PARQUET_TOO_LARGE") throw error;
-        throw new Damage(`the column ${JSON.stringify(name)} of row ${row + 1} has an invalid value`);
+        throw new Damage(`the column ${JSON.stringify(member.name)} of row ${row + 1} has an invalid value`);
       }
     }
-    out.ascii("}");
-
-    for (const cursor of this.repeated)
-      if (cursor.repetition !== 0) throw new Damage(`the lists of row ${row + 1} have invalid levels`);
   }
 
   private planMembers({ children }: SchemaTree, depth: Depth): Member[] {
@@ -93,7 +92,7 @@ export class RowWriter {
     const first = cursors[0]!;
     return (out) => {
       if (first.definition >= definition) return write(out);
-      for (const cursor of cursors) cursor.skipMissing();
+      skipMissing(cursors, parent);
       out.ascii("null");
     };
   }
@@ -165,7 +164,7 @@ export class RowWriter {
 
     return (out) => {
       if (first.definition < definition) {
-        for (const cursor of cursors) cursor.skipMissing();
+        skipMissing(cursors, parent);
         out.ascii(brackets);
         return;
       }
@@ -179,12 +178,21 @@ export class RowWriter {
         writeItem(out);
         if (out.length > maxLength) throw parquetErrors.TOO_LARGE({ source, limit: MAX_DECODED_BYTES });
       } while (nextRepetition(cursors) === repetition);
+      if (first.repetition > repetition) throw new RangeError("an item continues a list that has ended");
       out.byte(close);
     };
   }
 
   private cursorsFrom(firstColumn: number): ColumnCursor[] {
     return this.columns.slice(firstColumn).map(({ cursor }) => cursor);
+  }
+}
+
+/** Passes a null or an empty list, which has one entry in each of its columns. */
+function skipMissing(cursors: readonly ColumnCursor[], parent: Depth): void {
+  for (const cursor of cursors) {
+    cursor.skipMissing();
+    if (cursor.repetition > parent.repetition) throw new RangeError("an item continues a list that is missing");
   }
 }
 
