@@ -9,7 +9,7 @@ import type { Writer } from "./json-scalars.ts";
 import { type PageBudget, PageMemory } from "./page-budget.ts";
 import type { PageLibrary } from "./page-library.ts";
 import { decodeValues, type ValueContext, viewOf } from "./page-values.ts";
-import { countLevel, type DataPage, entriesOf, splitPage } from "./pages.ts";
+import { countLevel, type DataPage, entriesOf, isDictionaryEncoding, splitPage } from "./pages.ts";
 import type { ColumnPlan } from "./to-json.ts";
 
 /** What the chunks of a row group have in common. */
@@ -19,6 +19,12 @@ export interface GroupContext {
   readonly rows: number;
   /** The number of rows to skip. */
   readonly firstRow: number;
+}
+
+interface Dictionary {
+  readonly length: number;
+  readonly write: Writer<number>;
+  readonly memory: PageMemory;
 }
 
 /** Statistics can make a header large. Arrow has the same limit. */
@@ -39,13 +45,16 @@ export class ChunkReader {
   private readonly group: GroupContext;
   private readonly pool = new BufferPool(1);
   private startedRows = 0;
-  private dictionary: { readonly length: number; readonly write: Writer<number> } | undefined;
+  private dictionary: Dictionary | undefined;
+  /** How many more pages use the dictionary, according to the footer. */
+  private dictionaryUses: number;
 
   constructor(column: ColumnPlan, metadata: ColumnMetaData, stream: ChunkStream, group: GroupContext) {
     this.column = column;
     this.metadata = metadata;
     this.stream = stream;
     this.group = group;
+    this.dictionaryUses = countDictionaryUses(metadata);
   }
 
   /** Loads pages until the cursor has all entries of `row`, which counts from the start of the group. */
@@ -72,6 +81,8 @@ export class ChunkReader {
     const entries = entriesOf(header);
     if (!isCount(entries) || !isCount(size) || !isCount(storedSize) || storedSize > stream.remaining)
       throw new RangeError("a page header is invalid");
+
+    if (isDictionaryEncoding((header.data_page_header ?? header.data_page_header_v2)?.encoding)) this.dictionaryUses--;
 
     // Outside lists, the header tells the number of rows.
     const isDictionary = header.type === "DICTIONARY_PAGE";
@@ -116,7 +127,19 @@ export class ChunkReader {
   private loadDictionary(bytes: Uint8Array, length: number, context: ValueContext): void {
     if (length === 0) return;
     const values = decodeValues(bytes, "PLAIN", length, context);
-    this.dictionary = { length, write: this.column.bind(values, context.memory) };
+    this.dictionary = { length, write: this.column.bind(values, context.memory), memory: context.memory };
+  }
+
+  /**
+   * Frees the dictionary if no later page uses it. A writer stops using one when it is full, and it is then larger than a page.
+   * @param next The memory of the page that is being loaded, which outlasts the pages that the cursor still has.
+   */
+  private dropUnusedDictionary(next: PageMemory): void {
+    if (!this.dictionary || this.dictionaryUses > 0) return;
+
+    if (this.column.cursor.isEmpty) this.dictionary.memory.release();
+    else next.adopt(this.dictionary.memory);
+    this.dictionary = undefined;
   }
 
   private appendPage(page: DataPage, context: ValueContext): void {
@@ -152,7 +175,8 @@ export class ChunkReader {
     if (count === 0) return { indices: undefined, write: writeNothing };
 
     const bytes = page.valueBytes();
-    if (page.encoding !== "PLAIN_DICTIONARY" && page.encoding !== "RLE_DICTIONARY") {
+    if (!isDictionaryEncoding(page.encoding)) {
+      this.dropUnusedDictionary(context.memory);
       const values = decodeValues(bytes, page.encoding, count, context);
       return { indices: undefined, write: this.column.bind(values, context.memory) };
     }
@@ -164,6 +188,14 @@ export class ChunkReader {
       if (indices[index]! >= dictionary.length) throw new RangeError("an index exceeds its dictionary");
     return { indices, write: dictionary.write };
   }
+}
+
+/** Returns the number of data pages that use the dictionary, or `Infinity` if the footer does not tell. */
+function countDictionaryUses({ encoding_stats: statistics }: ColumnMetaData): number {
+  const uses = statistics?.filter(
+    (pages) => pages.page_type !== "DICTIONARY_PAGE" && isDictionaryEncoding(pages.encoding),
+  );
+  return uses?.length ? uses.reduce((sum, { count }) => sum + count, 0) : Infinity;
 }
 
 function writeNothing(): void {}

@@ -9,7 +9,7 @@ export interface ByteRange {
 }
 
 /** The chunks share this in proportion to their sizes, so that each reads ahead by about as many rows. */
-const READ_AHEAD_BYTES = 16 * 1024 * 1024;
+const READ_AHEAD_BYTES = 8 * 1024 * 1024;
 const MIN_READ_AHEAD_BYTES = 64 * 1024;
 /** Reading this much between two chunks, such as a Bloom filter, is cheaper than another request. */
 const MAX_GAP_BYTES = 1024 * 1024;

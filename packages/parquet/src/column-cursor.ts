@@ -37,6 +37,10 @@ export class ColumnCursor {
     this.maxDefinition = maxDefinition;
   }
 
+  get isEmpty(): boolean {
+    return this.page === undefined;
+  }
+
   clear(): void {
     this.waiting = [];
     this.enter(undefined);

@@ -53,6 +53,12 @@ export class PageMemory {
     return buffer;
   }
 
+  /** Takes over the memory of `other`, which is then released with this. */
+  adopt(other: PageMemory): void {
+    this.reserved += other.reserved;
+    this.buffers.push(...other.buffers);
+  }
+
   release(): void {
     this.budget.release(this.reserved);
     for (const { bytes } of this.buffers) this.pool.release(bytes);

@@ -29,6 +29,10 @@ export function entriesOf(header: PageHeader): number | undefined {
   return header.type === "DATA_PAGE_V2" ? header.data_page_header_v2?.num_values : undefined;
 }
 
+export function isDictionaryEncoding(encoding: Encoding | undefined): boolean {
+  return encoding === "PLAIN_DICTIONARY" || encoding === "RLE_DICTIONARY";
+}
+
 export function splitPage(
   header: PageHeader,
   body: Uint8Array,
