@@ -214,9 +214,9 @@ export function limitsPage() {
           "`max.partition.fetch.bytes`",
         ],
         [
-          "Row group of a Parquet file",
-          size(constant("packages/parquet/src/reader.ts", "MAX_ROW_GROUP_BYTES")),
-          "it is held in memory",
+          "Pages of a Parquet file",
+          size(constant("packages/parquet/src/page-budget.ts", "MAX_DECODED_BYTES")),
+          `the decoded pages and dictionaries of one row. A wide file gets ${size(constant("packages/parquet/src/page-budget.ts", "BYTES_PER_COLUMN"))} per column if that is more`,
         ],
         [
           "Fields of a Parquet target",

@@ -13,6 +13,8 @@ const READ_AHEAD_BYTES = 8 * 1024 * 1024;
 const MIN_READ_AHEAD_BYTES = 64 * 1024;
 /** Reading this much between two chunks, such as a Bloom filter, is cheaper than another request. */
 const MAX_GAP_BYTES = 1024 * 1024;
+/** Holds the header of a page, unless it has very long statistics. */
+const NEXT_HEADER_BYTES = 16 * 1024;
 const NO_BYTES = new Uint8Array();
 
 /** Reads one column chunk from its start to its end. Calls must not overlap. */
@@ -38,7 +40,7 @@ export class ChunkStream {
 
   /** Doubles `buffered` or more, unless the chunk ends before. */
   async extend(): Promise<void> {
-    const bytes = await this.fetch(this.buffered.length);
+    const bytes = await this.fetch(this.buffered.length + this.readAhead);
     this.buffered = this.buffered.length === 0 ? bytes : Buffer.concat([this.buffered, bytes]);
   }
 
@@ -51,10 +53,17 @@ export class ChunkStream {
       return buffered.subarray(0, size);
     }
 
-    const bytes = await this.fetch(missing);
-    // A view of the rest would keep a large page in memory.
-    const rest = bytes.subarray(missing);
-    this.buffered = rest.length < missing ? new Uint8Array(rest) : rest;
+    if (size > this.readAhead) {
+      // Such a page needs a request of its own anyway. Requesting its start again saves a copy of all of it.
+      this.position -= buffered.length;
+      const bytes = await this.fetch(size + NEXT_HEADER_BYTES);
+      // A view would keep the page in memory.
+      this.buffered = new Uint8Array(bytes.subarray(size));
+      return bytes.subarray(0, size);
+    }
+
+    const bytes = await this.fetch(missing + this.readAhead);
+    this.buffered = bytes.subarray(missing);
     return Buffer.concat([buffered, bytes.subarray(0, missing)]);
   }
 
@@ -65,9 +74,9 @@ export class ChunkStream {
     this.buffered = size < buffered.length ? buffered.subarray(size) : NO_BYTES;
   }
 
-  private fetch(needed: number): Promise<Uint8Array> {
+  private fetch(size: number): Promise<Uint8Array> {
     const start = this.position;
-    this.position = Math.min(start + needed + this.readAhead, this.end);
+    this.position = Math.min(start + size, this.end);
     return this.read(start, this.position);
   }
 }

@@ -13,7 +13,7 @@ const MAX_VARINT_BYTES = 5;
  */
 export function decodeRuns(bytes: Uint8Array, width: number, count: number): Integers {
   if (width > MAX_WIDTH) throw new RangeError("a bit width is too large");
-  const values = new (width <= 8 ? Uint8Array : width <= 16 ? Uint16Array : Uint32Array)(count);
+  const values = allocate(width, count);
   if (width === 0) return values;
 
   const valueBytes = (width + 7) >>> 3;
@@ -37,6 +37,11 @@ export function decodeRuns(bytes: Uint8Array, width: number, count: number): Int
     done = end;
   }
   return values;
+}
+
+function allocate(width: number, count: number): Integers {
+  if (width <= 8) return new Uint8Array(count);
+  return width <= 16 ? new Uint16Array(count) : new Uint32Array(count);
 }
 
 /** Fills `values[start .. end)` with the integers of `width` bits at `bytes[offset]`, which start with the lowest bit. */

@@ -75,9 +75,9 @@ export class TextPool {
     if ((allBits & HIGH_BITS) !== 0 || hasControl) {
       const utf8 = Buffer.from(source.buffer, source.byteOffset + start, end - start);
       if (!isUtf8(utf8)) throw new TypeError("a string is not valid UTF-8");
-      if (hasControl) return text.text(JSON.stringify(utf8.toString()));
+      if (hasControl) text.text(JSON.stringify(utf8.toString()));
     }
-    text.length = at;
+    if (!hasControl) text.length = at;
   }
 
   /** Returns the view of `text`, whose bytes are replaced when it grows. */

@@ -1,7 +1,9 @@
 import { doubleText } from "@mqb/json";
-import { GrowingBuffer } from "@mqb/sdk/unstable";
+import { BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
 import { expect, it } from "vitest";
 import { timestampWriter, timeWriter, type Writer, writeDate, writeDouble, writeInteger } from "../src/json-scalars.ts";
+import { PageBudget, PageMemory } from "../src/page-budget.ts";
+import { ByteArrays } from "../src/page-values.ts";
 import { TextPool } from "../src/text-pool.ts";
 
 const out = new GrowingBuffer();
@@ -50,11 +52,19 @@ it("rejects a time outside the day", () => {
 });
 
 it("escapes strings as JSON.stringify does, and rejects invalid UTF-8", () => {
-  const pool = new TextPool();
+  const poolOf = (values: readonly Uint8Array[]): TextPool => {
+    const bounds = new Uint32Array(values.length + 1);
+    for (const [index, { length }] of values.entries()) bounds[index + 1] = bounds[index]! + length;
+    const memory = new PageMemory(new PageBudget("orders.parquet", 1), new BufferPool());
+    return new TextPool(new ByteArrays(Buffer.concat(values), bounds), memory);
+  };
   const characters = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code));
   const strings = ["", "\ufeff😀", "\ufeff\n", '"'.repeat(5000), characters.join(""), ...characters];
-  const ids = strings.map((text) => pool.addString(Buffer.from(text)));
+  for (const character of characters)
+    for (const at of [0, 1, 2, 3]) strings.push(`${"abc".slice(0, at)}${character}defgh`);
+  const pool = poolOf(strings.map((text) => Buffer.from(text)));
 
-  expect(ids.map((id) => json(pool.write.bind(pool), id))).toEqual(strings.map((text) => JSON.stringify(text)));
-  expect(() => pool.addString(Uint8Array.of(0x0a, 0xc3))).toThrow("UTF-8");
+  expect(strings.map((_, id) => json(pool.write.bind(pool), id))).toEqual(strings.map((text) => JSON.stringify(text)));
+  expect(() => poolOf([Uint8Array.of(0x0a, 0xc3)])).toThrow("UTF-8");
+  expect(() => poolOf([Uint8Array.of(0x61, 0x61, 0x61, 0xc3)])).toThrow("UTF-8");
 });

@@ -1,4 +1,6 @@
 import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +11,8 @@ import { decode, encode, PEER_ROWS, ROWS } from "./helpers.ts";
 
 const run = promisify(execFile);
 const script = fileURLToPath(new URL("fixtures/peers.py", import.meta.url));
+const largeScript = fileURLToPath(new URL("fixtures/large.py", import.meta.url));
+const cli = fileURLToPath(new URL("../../../mqb", import.meta.url));
 const directory = await mkdtemp(join(tmpdir(), "mqb-parquet-"));
 /** A Python with duckdb and pyarrow. Without one, they are installed into a temporary environment. */
 const given = process.env["MQB_TEST_PYTHON"];
@@ -27,6 +31,26 @@ it("reads the files of DuckDB and pyarrow with equal values", async () => {
   expect(names).toHaveLength(7);
   for (const name of names) expect(await decode(await readFile(join(directory, name))), name).toEqual(PEER_ROWS);
 });
+
+it.each(["wide", "columns", "nested"].flatMap((shape) => ["random", "compressible"].map((text) => [shape, text])))(
+  "copies a million rows in one row group of pyarrow in under 300 MiB: %s, %s",
+  { timeout: 600_000 },
+  async (shape, text) => {
+    const [input, output] = [join(directory, "large.parquet"), join(directory, "large.jsonl")];
+    const { stdout: expected } = await run(python, [largeScript, input, shape, text]);
+    await rm(output, { force: true });
+
+    const printPeak = 'data:text/javascript,process.on("exit", () => console.log(process.resourceUsage().maxRSS))';
+    const { stdout: peakKibibytes } = await run(process.execPath, ["--import", printPeak, cli, "copy", input, output], {
+      env: { ...process.env, MQB_NO_BUILD: "1" },
+    });
+
+    const hash = createHash("sha256");
+    for await (const chunk of createReadStream(output)) hash.update(chunk as Buffer);
+    expect(hash.digest("hex")).toBe(expected.trim());
+    expect(Number.parseInt(peakKibibytes, 10) / 1024).toBeLessThan(300);
+  },
+);
 
 it("writes files that DuckDB and pyarrow read with equal values", async () => {
   const files: string[] = [];

@@ -4,11 +4,10 @@ import { httpStub } from "@mqb/testkit";
 import { expect } from "vitest";
 import { type Cases, envelopeLine, folderWith, refusal, run } from "./harness.ts";
 
-/** The length of a Parquet footer, and the magic number. */
-const TRAILER_BYTES = 8;
-const PARQUET_BYTES_PER_VALUE = 8;
+/** The magic number before the first page. */
+const PARQUET_MAGIC_BYTES = 4;
 
-/** An unsigned integer as Protobuf writes it. Avro and Parquet's footer write `2 * n` for a positive `n`. */
+/** An unsigned integer as Protobuf writes it. Avro and Parquet's metadata write `2 * n` for a positive `n`. */
 export function varint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
@@ -28,21 +27,16 @@ export async function decodeWith(schemaType: "AVRO" | "PROTOBUF", schema: string
   return await decodeFramed(registry.url, body);
 }
 
-/** A Parquet file with one column, whose footer states `rows` rows. */
-async function parquetStating(rows: number): Promise<Buffer> {
-  const written = 12_345;
-  const folder = folderWith({ "in.jsonl": '{"id":1}\n'.repeat(written) });
+/** A Parquet file with one column, whose first page states a size of `size` bytes when decompressed. */
+async function parquetStating(size: number): Promise<Buffer> {
+  const folder = folderWith({ "in.jsonl": Array.from({ length: 100 }, (_, id) => `{"id":${id}}\n`).join("") });
   expect((await run(folder, "copy", "in.jsonl", "out.parquet")).code).toBe(0);
   const file = readFileSync(join(folder, "out.parquet"));
 
-  const trailer = file.subarray(-TRAILER_BYTES);
-  const start = file.length - TRAILER_BYTES - trailer.readUInt32LE();
-  const encoded = (count: number): string => varint(2 * count).toString("latin1");
-  const footer = file
-    .toString("latin1", start, file.length - TRAILER_BYTES)
-    .replaceAll(encoded(written), encoded(rows));
-  trailer.writeUInt32LE(footer.length);
-  return Buffer.concat([file.subarray(0, start), Buffer.from(footer, "latin1"), trailer]);
+  // The Thrift header of an empty dictionary page: its type, its size, its stored size, and its number of values.
+  const header = Buffer.concat([Buffer.of(0x15, 4, 0x15), varint(2 * size), Buffer.of(0x15, 0, 0x4c, 0x15, 0, 0, 0)]);
+  header.copy(file, PARQUET_MAGIC_BYTES);
+  return file;
 }
 
 export const FORMAT_CASES: Cases = {
@@ -58,8 +52,8 @@ export const FORMAT_CASES: Cases = {
     const body = Buffer.concat([varint(2 * (limit + 5)), varint(0)]);
     return decodeWith("AVRO", '{"type":"array","items":"null"}', body);
   },
-  async "Row group of a Parquet file"(limit) {
-    const file = await parquetStating(limit / PARQUET_BYTES_PER_VALUE + 1);
+  async "Pages of a Parquet file"(limit) {
+    const file = await parquetStating(limit + 1);
     return await refusal({ "in.parquet": file }, "copy", "in.parquet", "null:");
   },
   "Fields of a Parquet target"(limit) {
