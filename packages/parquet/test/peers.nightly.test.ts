@@ -34,7 +34,6 @@ it("reads the files of DuckDB and pyarrow with equal values", async () => {
 
 it.each(["wide", "columns", "nested"].flatMap((shape) => ["random", "compressible"].map((text) => [shape, text])))(
   "copies a million rows in one row group of pyarrow in under 300 MiB: %s, %s",
-  { timeout: 600_000 },
   async (shape, text) => {
     const [input, output] = [join(directory, "large.parquet"), join(directory, "large.jsonl")];
     const { stdout: expected } = await run(python, [largeScript, input, shape, text]);
