@@ -92,7 +92,8 @@ export class ChunkReader {
       return;
     }
 
-    const memory = new PageMemory(budget, this.pool);
+    // The buffer of a dictionary is not reused: it is larger than a page needs, and the cursor may still refer to it.
+    const memory = new PageMemory(budget, isDictionary ? undefined : this.pool);
     memory.reserve(Math.max(storedSize, size, entries * BYTES_PER_ENTRY, BYTES_PER_PAGE));
 
     const body = await stream.take(storedSize);
@@ -130,15 +131,10 @@ export class ChunkReader {
     this.dictionary = { length, write: this.column.bind(values, context.memory), memory: context.memory };
   }
 
-  /**
-   * Frees the dictionary if no later page uses it. A writer stops using one when it is full, and it is then larger than a page.
-   * @param next The memory of the page that is being loaded, which outlasts the pages that the cursor still has.
-   */
-  private dropUnusedDictionary(next: PageMemory): void {
-    if (!this.dictionary || this.dictionaryUses > 0) return;
-
-    if (this.column.cursor.isEmpty) this.dictionary.memory.release();
-    else next.adopt(this.dictionary.memory);
+  /** Frees the dictionary if no later page uses it, as when a writer has filled it. */
+  private dropUnusedDictionary(): void {
+    if (this.dictionaryUses > 0) return;
+    this.dictionary?.memory.release();
     this.dictionary = undefined;
   }
 
@@ -176,7 +172,7 @@ export class ChunkReader {
 
     const bytes = page.valueBytes();
     if (!isDictionaryEncoding(page.encoding)) {
-      this.dropUnusedDictionary(context.memory);
+      this.dropUnusedDictionary();
       const values = decodeValues(bytes, page.encoding, count, context);
       return { indices: undefined, write: this.column.bind(values, context.memory) };
     }

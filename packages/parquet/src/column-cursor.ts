@@ -37,10 +37,6 @@ export class ColumnCursor {
     this.maxDefinition = maxDefinition;
   }
 
-  get isEmpty(): boolean {
-    return this.page === undefined;
-  }
-
   clear(): void {
     this.waiting = [];
     this.enter(undefined);

@@ -30,12 +30,12 @@ export class PageBudget {
 /** The memory of one page or dictionary. */
 export class PageMemory {
   private readonly budget: PageBudget;
-  private readonly pool: BufferPool;
+  private readonly pool: BufferPool | undefined;
   private readonly buffers: GrowingBuffer[] = [];
   private reserved = 0;
 
   /** @param pool Passes buffers on to the next page. Pages live so long that garbage collection frees them late. */
-  constructor(budget: PageBudget, pool: BufferPool) {
+  constructor(budget: PageBudget, pool?: BufferPool) {
     this.budget = budget;
     this.pool = pool;
   }
@@ -53,14 +53,8 @@ export class PageMemory {
     return buffer;
   }
 
-  /** Takes over the memory of `other`, which is then released with this. */
-  adopt(other: PageMemory): void {
-    this.reserved += other.reserved;
-    this.buffers.push(...other.buffers);
-  }
-
   release(): void {
     this.budget.release(this.reserved);
-    for (const { bytes } of this.buffers) this.pool.release(bytes);
+    for (const { bytes } of this.buffers) this.pool?.release(bytes);
   }
 }

@@ -39,15 +39,17 @@ it.each(["wide", "columns", "nested"].flatMap((shape) => ["random", "compressibl
     const { stdout: expected } = await run(python, [largeScript, input, shape, text]);
     await rm(output, { force: true });
 
-    const printPeak = 'data:text/javascript,process.on("exit", () => console.log(process.resourceUsage().maxRSS))';
-    const { stdout: peakKibibytes } = await run(process.execPath, ["--import", printPeak, cli, "copy", input, output], {
+    const printPeak =
+      'data:text/javascript,process.on("exit", () => console.log("peak=" + process.resourceUsage().maxRSS))';
+    const { stdout } = await run(process.execPath, ["--import", printPeak, cli, "copy", input, output], {
       env: { ...process.env, MQB_NO_BUILD: "1" },
     });
 
     const hash = createHash("sha256");
     for await (const chunk of createReadStream(output)) hash.update(chunk as Buffer);
     expect(hash.digest("hex")).toBe(expected.trim());
-    expect(Number.parseInt(peakKibibytes, 10) / 1024).toBeLessThan(300);
+    const peakKibibytes = Number(/peak=(\d+)/.exec(stdout)?.[1]);
+    expect(peakKibibytes / 1024).toBeLessThan(300);
   },
 );
 
