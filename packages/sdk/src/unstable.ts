@@ -68,8 +68,14 @@ export {
   savedKey,
   SOURCE_PART,
 } from "@mqb/core/plugin";
-export { avroSchemaOf, withAvroSchema } from "./metadata/avro-schema.ts";
 export { withMetadata } from "./metadata/metadata.ts";
+export {
+  avroSchemaOf,
+  type OriginFinder,
+  type PayloadOrigin,
+  payloadOrigin,
+  setPayloadOrigins,
+} from "./metadata/payload-origin.ts";
 
 // Credentials in headers, metadata and text.
 export { findTokens, isCredentialName, isSecretName, maskTokens, stripCredentials } from "@mqb/core/plugin";

@@ -8,20 +8,26 @@ import {
   type Slab,
 } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
+import { hasPayloadOrigins } from "../metadata/payload-origin.ts";
 
 /**
  * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and
- * frees their large source buffers. The messages of other batches are not copied.
+ * frees their large source buffers. The messages of other batches are not copied, nor are decoded payloads, which would
+ * lose their origins.
  */
 export function joinBatches(parts: readonly MessageBatch[]): MessageBatch {
   if (parts.length === 1) return parts[0]!;
   const slabs = parts.map((part) => part.unsafeSlab);
   const partIndex = new PartIndex(parts);
-  const joined = slabs.every((slab) => slab !== undefined) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
+  const joined = slabs.every(canCopy) ? joinSlabs(slabs, partIndex) : joinMessages(parts);
   if (parts.every((part) => part.positions || part.length === 0))
     joined.positions = (index) => partIndex.read(index, (part, at) => part.positions!(at));
   if (parts.every((part) => part.locate || part.length === 0)) joined.locate = partIndex.locate.bind(partIndex);
   return joined;
+}
+
+function canCopy(slab: Slab | undefined): slab is Slab {
+  return slab !== undefined && !hasPayloadOrigins(slab.bytes.buffer);
 }
 
 function joinMessages(parts: readonly MessageBatch[]): MessageBatch {
