@@ -3,7 +3,7 @@ import type { Evaluator, ExpressionOptions } from "@mqb/sdk/unstable";
 import { compileWriter } from "./compile/compile.ts";
 import { Fields } from "./compile/fields.ts";
 import { Frame } from "./compile/frame.ts";
-import { writeValue } from "./compile/writer.ts";
+import { writeValue } from "./compile/output.ts";
 import { distinguishedFields } from "./distinct.ts";
 import { isUnreadableValue } from "./errors.ts";
 import { MessageSource } from "./message-source.ts";

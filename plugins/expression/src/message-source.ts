@@ -6,6 +6,7 @@ import {
   FieldKind,
   framingError,
   isJsonObject,
+  type JsonIndex,
   type JsonObject,
   parseJson,
 } from "@mqb/json";
@@ -124,6 +125,18 @@ export class MessageSource implements Source {
       default:
         return null;
     }
+  }
+
+  /**
+   * Makes a field, or without a slot the payload, the document of an index.
+   * @throws The errors of `parseJson`.
+   */
+  readInto(index: JsonIndex, slot: number | undefined): void {
+    const { located } = this;
+    const slab = this.#batch.unsafeSlab;
+    if (slot !== undefined) index.read(located.bytes, located.start(slot), located.end(slot));
+    else if (slab) index.read(slab.bytes, slab.starts[this.#index], slab.ends[this.#index]);
+    else index.read(this.#batch.payload(this.#index));
   }
 
   plainNumber(slot: number): number | undefined {

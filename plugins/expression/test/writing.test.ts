@@ -1,8 +1,9 @@
 import { Message } from "@mqb/core/plugin";
 import { slabBatch } from "@mqb/core/unstable";
 import expression from "@mqb/expression";
+import { integer, pick, type Random, randomFrom } from "@mqb/testkit";
 import { expect, test } from "vitest";
-import { writeValue } from "../src/compile/writer.ts";
+import { writeValue } from "../src/compile/output.ts";
 import { Bytes } from "./bytes.ts";
 import { bothForms } from "./messages.ts";
 
@@ -92,6 +93,72 @@ test.each(SOURCES)("%s has the same result with the writer and the closures", (s
     });
     expect(written, row).toBe(expected);
   }
+});
+
+const KEYS = ["a", "b", "c", "ü", "__proto__", "\\u0061", "\\/", "10", "2"];
+const PASSING_SOURCES = [
+  "$root",
+  "{ whole: $root, part: a, list: [b, 1.50, $root] }",
+  "merge([$root, { total: 1.0, a: b }])",
+  "merge([{ c: 1, z: a }, $root])",
+  "merge([a, null, b, { a: $root }, c])",
+  "merge([$root, { a: merge([a, { b: c }]) }])",
+  "merge([$root, c == null ? { 'ü': 1 } : c, { b: 1 / b }])",
+  "merge([$root, { a: 1, a: 2 }, { [type(a)]: a }])",
+  "mergeDeep([$root, { a: { b: [1] }, c: null }, { c: b }])",
+  "mergeDeep([a, b, $root])",
+  "type(a) == 'object' ? merge([a, $root]) : c",
+  "a = 1; merge([$root, { b: a }])",
+];
+
+function randomJson(random: Random, depth: number, space: string): string {
+  if (depth > 0 && random() < 0.3 * depth) return random() < 0.8 ? pick(random, VALUES) : "null";
+
+  const count = depth === 0 && random() < 0.05 ? 50 : integer(random, 0, 4);
+  const items = Array.from({ length: count }, () => randomJson(random, count > 4 ? 4 : depth + 1, space));
+  if (depth > 0 && random() < 0.25) return `[${items.join(`,${space}`)}]`;
+
+  const members = items.map((item, at) => `"${at < 4 ? pick(random, KEYS) : `k${at}`}":${space}${item}`);
+  return `{${members.join(",")}${space}}`;
+}
+
+test.each(PASSING_SOURCES)("%s copies generated payloads as the closures write them", (source) => {
+  const random = randomFrom(1);
+  const rows = Array.from({ length: 300 }, () => randomJson(random, 0, pick(random, ["", "", " "])));
+
+  for (const [form, rowBatch] of bothForms(rows).entries()) {
+    const options = { lenient: form === 1 && !source.includes(";") };
+    const [writing, reference] = [evaluator(source, options), evaluator(source, options)];
+    writing.begin!(rowBatch);
+
+    for (const [index, row] of rows.entries()) {
+      const into = new Bytes();
+      const written = resultOrError(() => {
+        writing.write!(index, into);
+        return into.text;
+      });
+      expect(written, row).toBe(resultOrError(() => Buffer.from(reference.evaluate(rowBatch.at(index))).toString()));
+    }
+  }
+});
+
+test.each([
+  ["merge([$root, { n: 1 }])", '{"n":0, "a":7.50,"b":"x","a":[1e3,"\\u00fc"]}', '{"n":1,"a":[1000,"ü"],"b":"x"}'],
+  ["merge([{ b: 0 }, $root])", '{"a":{"x":-0,"y":1.0},"b":2}', '{"b":2,"a":{"x":0,"y":1}}'],
+  ["merge([a, b])", '{"a":[1],"b":[2]}', "[1,2]"],
+  ["mergeDeep([$root, { a: { y: [2] } }])", '{"a":{"y":[1],"x":0}}', '{"a":{"y":[1,2],"x":0}}'],
+  ["merge([$root, { n: 1 }])", '{"n":1e400}', "failed: the expression failed: a number is too large"],
+])("%s writes %s as %s", (source, row, expected) => {
+  const one = evaluator(source);
+  const into = new Bytes();
+  one.begin!(bothForms([row])[1]!);
+
+  const written = resultOrError(() => {
+    one.write!(0, into);
+    return into.text;
+  });
+
+  expect(written).toBe(expected);
 });
 
 test("a field that is not UTF-8 fails instead of being replaced", () => {

@@ -20,9 +20,18 @@ import { type Chain, chainOf, type Fields } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
 import { asBoolean, asTruth, spellsValue } from "./lenient.ts";
 import { elementsOf, LOOPS } from "./loops.ts";
+import { ComputedOperand, LiteralOperand, mergeWriter, type Operand, PayloadOperand } from "./merge-writer.ts";
 import { fieldName } from "./operand-errors.ts";
 import { OPERATORS, unsupported } from "./operators.ts";
-import { fieldWriter, objectWriter, valueWriter, type Writer } from "./writer.ts";
+import {
+  fieldWriter,
+  type LiteralMember,
+  listWriter,
+  objectWriter,
+  rootWriter,
+  valueWriter,
+  type Writer,
+} from "./writer.ts";
 
 export interface Compilation extends ExpressionOptions {
   readonly source: string;
@@ -138,13 +147,49 @@ class Compiler {
   writer(node: Node, code: Code): Writer {
     const slot = this.slotOf(node);
     if (slot !== undefined) return fieldWriter(slot);
-    if (node.type !== "object") return valueWriter(code);
+    if (isRoot(node)) return rootWriter;
+    if (node.type === "list") return listWriter(node.items.map((item) => this.writer(item, this.code(item))));
+    if (node.type === "call") return this.callWriter(node, code);
+    if (node.type === "conditional") {
+      const when = this.condition(node.when);
+      const [then, other] = [node.then, node.other].map((branch) => this.writer(branch, this.code(branch)));
+      return (frame, source, into) => (expectBoolean(when(frame)) ? then! : other!)(frame, source, into);
+    }
+
+    const members = this.literalMembers(node);
+    return members ? objectWriter(members) : valueWriter(code);
+  }
+
+  private callWriter({ name: written, inputs: [list] }: CallNode, code: Code): Writer {
+    const name = FUNCTION_SYNONYMS.get(written.toLowerCase());
+    if ((name !== "merge" && name !== "mergeDeep") || list?.type !== "list") return valueWriter(code);
+
+    const operands = list.items.map((item) => this.operand(item));
+    if (operands.every((operand) => operand instanceof ComputedOperand)) return valueWriter(code);
+    return mergeWriter(operands, name === "mergeDeep", code);
+  }
+
+  private operand(node: Node): Operand {
+    const slot = this.slotOf(node);
+    if (slot !== undefined || isRoot(node)) return new PayloadOperand(slot);
+
+    const members = this.literalMembers(node);
+    return members ? new LiteralOperand(members) : new ComputedOperand(this.code(node));
+  }
+
+  /** Returns the members of an object with distinct constant keys, in output order. */
+  private literalMembers(node: Node): readonly LiteralMember[] | undefined {
+    if (node.type !== "object") return undefined;
     const keys = node.members.map(([key]) =>
       key.type === "literal" && typeof key.value === "string" ? key.value : undefined,
     );
-    if (keys.includes(undefined) || new Set(keys).size < keys.length) return valueWriter(code);
-    const members = node.members.map(([, value], at) => [keys[at]!, this.writer(value, this.code(value))] as const);
-    return objectWriter(this.inOutputOrder(members));
+    if (keys.includes(undefined) || new Set(keys).size < keys.length) return undefined;
+
+    const members = node.members.map(([, value], at) => {
+      const code = this.code(value);
+      return { key: keys[at]!, code, writer: this.writer(value, code) };
+    });
+    return this.inOutputOrder(members);
   }
 
   /** Compiles a name or member access on the payload, the metadata, a loop element or another value. */
@@ -407,6 +452,10 @@ function interval(from: Value, to: Value, closed: readonly [boolean, boolean]): 
   if (isNumber(from) && isNumber(to)) return new Interval(from, to, closed);
   if (from instanceof Moment && to instanceof Moment) return new Interval(from, to, closed);
   throw unsupported("Interval");
+}
+
+function isRoot(node: Node): boolean {
+  return node.type === "name" && node.name === "$root";
 }
 
 function isBoolean(node: Node): boolean {

@@ -1,8 +1,8 @@
-import { FieldKind } from "@mqb/json";
+import { FieldKind, JsonIndex, ROOT_NODE } from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import type { MessageSource } from "../message-source.ts";
-import { toJson, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
+import { isCanonicalNumber, writeIndexed, writeValue } from "./output.ts";
 
 /**
  * Appends the value of a node as JSON without materializing it. If it throws, the caller must discard the
@@ -10,14 +10,22 @@ import type { Code, Frame } from "./frame.ts";
  */
 export type Writer = (frame: Frame, source: MessageSource, into: ByteSink) => void;
 
-const MAX_EXACT_LENGTH = 15;
-const MINUS = 0x2d;
-const POINT = 0x2e;
-const ZERO = 0x30;
-const NINE = 0x39;
+/** A member of an object literal. */
+export interface LiteralMember {
+  readonly key: string;
+  readonly code: Code;
+  readonly writer: Writer;
+}
+
+const COMMA = 0x2c;
+const OPEN_LIST = 0x5b;
 const BACKSLASH = 0x5c;
+const CLOSE_LIST = 0x5d;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
+
+/** All writers share it, because no other one runs while a part of the payload is copied. */
+const index = new JsonIndex();
 
 /** Writes any value by evaluating its closures. */
 export function valueWriter(code: Code): Writer {
@@ -45,17 +53,20 @@ export function fieldWriter(slot: number): Writer {
         into.ascii("null");
         return;
       default:
-        if (located.kind(slot)! >= FieldKind.object) writeValue(source.field(slot), into);
+        if (located.kind(slot)! >= FieldKind.object) writePayloadPart(source, slot, into);
         else into.copy(bytes, start, end);
     }
   };
 }
 
+/** Writes `$root`. */
+export const rootWriter: Writer = (_, source, into) => writePayloadPart(source, undefined, into);
+
 /** Writes an object with distinct constant keys. */
-export function objectWriter(members: readonly (readonly [key: string, value: Writer])[]): Writer {
-  const parts = members.map(([key, value], at) => ({
+export function objectWriter(members: readonly LiteralMember[]): Writer {
+  const parts = members.map(({ key, writer }, at) => ({
     label: Buffer.from(`${at > 0 ? "," : ""}${JSON.stringify(key)}:`),
-    value,
+    value: writer,
   }));
   return (frame, source, into) => {
     into.byte(OPEN);
@@ -68,28 +79,27 @@ export function objectWriter(members: readonly (readonly [key: string, value: Wr
   };
 }
 
-export function writeValue(value: Value, into: ByteSink): void {
-  if (typeof value === "number") into.ascii(String(value));
-  else if (typeof value === "string") into.put(Buffer.from(JSON.stringify(value)));
-  else into.put(Buffer.from(toJson(value)));
+export function listWriter(items: readonly Writer[]): Writer {
+  return (frame, source, into) => {
+    into.byte(OPEN_LIST);
+    for (let i = 0; i < items.length; i++) {
+      if (i > 0) into.byte(COMMA);
+      items[i]!(frame, source, into);
+    }
+    into.byte(CLOSE_LIST);
+  };
+}
+
+function writePayloadPart(source: MessageSource, slot: number | undefined, into: ByteSink): void {
+  try {
+    source.readInto(index, slot);
+    writeIndexed(index, ROOT_NODE, into);
+  } finally {
+    index.clear();
+  }
 }
 
 function hasEscape(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; at++) if (bytes[at] === BACKSLASH) return true;
   return false;
-}
-
-/** Whether a JSON number is already in output form: at most 15 characters and no redundant zeros. */
-function isCanonicalNumber(bytes: Uint8Array, start: number, end: number): boolean {
-  if (end - start > MAX_EXACT_LENGTH) return false;
-  const first = bytes[start] === MINUS ? start + 1 : start;
-  let point = -1;
-  for (let at = first; at < end; at++) {
-    const byte = bytes[at]!;
-    if (byte === POINT) point = at;
-    else if (byte < ZERO || byte > NINE) return false;
-  }
-  // Negative zero loses its sign, and very small values may need an exponent.
-  if (point < 0) return first === start || bytes[first] !== ZERO;
-  return bytes[end - 1] !== ZERO && (bytes[first] !== ZERO || bytes[point + 1] !== ZERO);
 }

@@ -20,14 +20,16 @@ export const COLLECTIONS: Readonly<Record<string, ZenFunction>> = {
     call(inputs, steps) {
       const items = listAt(inputs, 0).filter((item) => item !== null);
       if (!items.every(isObject)) throw evaluationError("mergeDeep: expected an array of objects");
-      const combine = (earlier: Value, later: Value): Value => {
-        if (isObject(earlier) && isObject(later)) return mergeObjects([earlier, later], steps, combine);
-        return isList(earlier) && isList(later) ? flatten([earlier, later], steps) : later;
-      };
-      return mergeObjects(items, steps, combine);
+      return mergeObjects(items, steps, combineDeep);
     },
   },
 };
+
+/** What `mergeDeep` makes of two values with the same key. */
+export function combineDeep(earlier: Value, later: Value, steps: Steps): Value {
+  if (isObject(earlier) && isObject(later)) return mergeObjects([earlier, later], steps, combineDeep);
+  return isList(earlier) && isList(later) ? flatten([earlier, later], steps) : later;
+}
 
 function flatten(items: readonly Value[], steps: Steps): Value[] {
   for (const item of items) if (isList(item)) steps.step(item.length);
@@ -37,12 +39,12 @@ function flatten(items: readonly Value[], steps: Steps): Value[] {
 function mergeObjects(
   objects: readonly Members[],
   steps: Steps,
-  combine: (earlier: Value, later: Value) => Value,
+  combine: (earlier: Value, later: Value, steps: Steps) => Value,
 ): Members {
   const merged = new Map<string, Value>();
   for (const object of objects) {
     steps.step(object.size);
-    for (const [key, value] of object) merged.set(key, combine(merged.get(key) ?? null, value));
+    for (const [key, value] of object) merged.set(key, combine(merged.get(key) ?? null, value, steps));
   }
   return merged;
 }
