@@ -129,9 +129,6 @@ catalogs:
     autocannon:
       specifier: 9.0.0
       version: 9.0.0
-    avsc:
-      specifier: 5.7.9
-      version: 5.7.9
     aws4:
       specifier: 1.13.2
       version: 1.13.2
@@ -1558,6 +1555,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@mqb/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testkit
 
   plugins/file:
     dependencies:
@@ -2279,9 +2279,6 @@ importers:
       ajv-formats:
         specifier: 'catalog:'
         version: 3.0.1(ajv@8.21.0)
-      avsc:
-        specifier: 'catalog:'
-        version: 5.7.9
       undici:
         specifier: 'catalog:'
         version: 8.14.1
@@ -6876,10 +6873,6 @@ packages:
   autocannon@9.0.0:
     resolution: {integrity: sha512-hUIWSNtxPEdvFFz/ZGzvoCkfN4Pw9RZBXr4zT95Ff8lEUUvUMB9BnOdjW3lwlCZfpY/US2fWUjZ5+GTtcJKjIQ==}
     hasBin: true
-
-  avsc@5.7.9:
-    resolution: {integrity: sha512-yOA4wFeI7ET3v32Di/sUybQ+ttP20JHSW3mxLuNGeO0uD6PPcvLrIQXSvy/rhJOWU5JrYh7U4OHplWMmtAtjMg==}
-    engines: {node: '>=0.11'}
 
   avvio@9.3.1:
     resolution: {integrity: sha512-QyTKW61/qlba+cUQBm/sT9X8lri4UdomqSDwCnrnj1IvLVDRRiXRkz4CgBRWB+/cmfC7SK5WQc8T1vSdGvaUcQ==}
@@ -13074,8 +13067,6 @@ snapshots:
       retimer: 3.0.0
       semver: 7.8.6
       timestring: 6.0.0
-
-  avsc@5.7.9: {}
 
   avvio@9.3.1:
     dependencies:

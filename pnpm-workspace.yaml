@@ -82,7 +82,6 @@ catalog:
   http-proxy-agent: 9.1.1
   https-proxy-agent: 9.1.2
   aws4: 1.13.2
-  avsc: 5.7.9
   axe-core: 4.14.2
   eventsource-parser: 4.1.5
   fastify: 5.12.10

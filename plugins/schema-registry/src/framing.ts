@@ -33,7 +33,7 @@ export function prefixOf(id: number): Uint8Array {
 }
 
 /** @throws A `permanent` error if the message has no valid schema id. */
-export function readFrame({ payload, metadata }: Message, part: Part): Frame {
+export function readFrame(payload: Uint8Array, metadata: Metadata, part: Part): Frame {
   const header = headerBytes(metadata, idHeader(part));
   const bytes = header ? Buffer.concat([header, payload]) : asBuffer(payload);
   const { length } = header ?? payload;

@@ -4,16 +4,18 @@ import {
   describeError,
   type InputCapabilities,
   inputStage,
+  type MessageBatch,
   type MiddlewareContext,
   type OpenContext,
   orAborted,
   outputStage,
   type Stage,
+  type StageResult,
   sleep,
 } from "@mqb/sdk";
 import { openClient } from "./client.ts";
 import { type Config, modeOf } from "./config.ts";
-import { type Convert, decoder, encoder, withDecodedKeys } from "./convert.ts";
+import { decoder, encoder, withDecodedKeys } from "./convert.ts";
 import type { Part } from "./framing.ts";
 import { Schemas } from "./schemas.ts";
 
@@ -36,9 +38,10 @@ async function openConverter(config: Config, context: OpenContext) {
   const encodes = modeOf(config, context.side) === "encode";
   const schemas = new Schemas(client, config, { clock: context.clock, signal: closing.signal }, encodes);
   const decode = (part: Part) => decoder(schemas, config, context, client.target, part);
-  const convert = encodes ? encoder(schemas, config, context, client.target) : decode("value");
+  const convertValues = encodes ? encoder(schemas, config, context, client.target) : decode("value");
+  const convert = config.decode_key ? withDecodedKeys(convertValues, decode("key")) : convertValues;
   return {
-    convert: config.decode_key ? withDecodedKeys(convert, decode("key")) : convert,
+    convert: async (batch: MessageBatch): Promise<StageResult> => (await convert(batch)).finish(),
     async close(): Promise<void> {
       closing.abort();
       await client.close();
@@ -47,7 +50,7 @@ async function openConverter(config: Config, context: OpenContext) {
 }
 
 /** Holds a batch while the registry fails, and reports the outage in the status. */
-function retrying(convert: Convert, { clock, log }: OpenContext): Stage {
+function retrying(convert: (batch: MessageBatch) => Promise<StageResult>, { clock, log }: OpenContext): Stage {
   let outage: string | undefined;
   return {
     async process(batch, { signal }) {

@@ -1,3 +1,5 @@
+import { type PayloadOrigin, payloadOrigin } from "@mqb/sdk/unstable";
+
 /** The metadata key for the full name of a decoded Protobuf message or Avro record. */
 export const TYPE_KEY = "mqb.schema.type";
 
@@ -5,10 +7,10 @@ export const TYPE_KEY = "mqb.schema.type";
  * What a JSON payload was decoded from. Both binary formats have several encodings of one value, so only the original
  * bytes are certain to be the same.
  *
- * It is attached to the payload's array rather than to the metadata: a sender cannot forge it, a transform drops it
+ * It is attached to the payload's memory rather than to the metadata: a sender cannot forge it, a transform drops it
  * with the payload that it replaces, and no sink can leak a field that was removed.
  */
-export interface Origin {
+export interface Origin extends PayloadOrigin {
   /** The schema's id or GUID. */
   readonly id: number | string;
   /** Identifies the schema's content, because an id means another schema in another registry. */
@@ -17,12 +19,6 @@ export interface Origin {
   readonly body: Uint8Array;
 }
 
-const ORIGIN = Symbol("schema registry origin");
-
-export function withOrigin(json: Uint8Array, origin: Origin): Uint8Array {
-  return Object.defineProperty(json, ORIGIN, { value: origin });
-}
-
 export function originOf(payload: Uint8Array): Origin | undefined {
-  return (payload as { [ORIGIN]?: Origin })[ORIGIN];
+  return payloadOrigin(payload) as Origin | undefined;
 }

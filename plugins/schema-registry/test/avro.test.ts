@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { avroCodec } from "../src/formats/avro.ts";
+import { decodeWith, encodeWith } from "./codecs.ts";
 
 const codecOf = (schema: unknown) =>
   avroCodec({
@@ -7,8 +8,8 @@ const codecOf = (schema: unknown) =>
     text: typeof schema === "string" && schema[0] === "{" ? schema : JSON.stringify(schema),
     references: new Map(),
   });
-const encode = (schema: unknown, json: string) => Buffer.from(codecOf(schema).encode(Buffer.from(json)));
-const decode = (schema: unknown, bytes: Buffer) => codecOf(schema).decode(bytes).json.toString();
+const encode = (schema: unknown, json: string) => encodeWith(codecOf(schema), Buffer.from(json));
+const decode = (schema: unknown, bytes: Buffer) => decodeWith(codecOf(schema), bytes).json.toString();
 
 const logical = (type: string, logicalType: string, more = {}) => ({ type, logicalType, ...more });
 const record = (name: string, fields: Record<string, unknown>) => ({
@@ -41,6 +42,10 @@ describe("Avro", () => {
     [logical("long", "unknown"), "1", "02"],
     [["long", "string"], '"1"', "020231"],
     [["float", "long"], '{"long":16777217}', "0282808010"],
+    ["long", "-999999999999999", "fdffb3ccd4dfc603"],
+    ["string", '"\\"\\\\\\n\\u0000/ü"', "0e225c0a002fc3bc"],
+    [["double", "string"], '{"double":"NaN"}', "00000000000000f87f"],
+    [[MILLIS, "string"], "9223372036854775807", "00feffffffffffffffff01"],
     ["bytes", '"AmE="', "0261"],
     [[record("A", { a: "int" }), record("B", { b: "int" })], '{"B":{"b":1}}', "0202"],
     [record("n.List", { next: ["null", "List"] }), '{"next":{"next":null}}', "0200"],
@@ -105,6 +110,12 @@ describe("Avro", () => {
     ["int", "8080808010", /32 bits/],
     [{ type: "map", values: "int" }, "0402610202610400", /duplicate key/],
     ["string", "02ff", /UTF-8/],
+    ["string", "01", /truncated/],
+    [["null", "int"], "04", /invalid union index/],
+    [record("R", { a: "string", b: "int" }), "02ff", /truncated/],
+    [record("R", { a: "string", b: "int" }), "02ff8080808010", /UTF-8/],
+    [record("R", { a: "int", b: "string" }), "808080801002ff", /32 bits/],
+    [record("R", { a: "string", b: "string" }), "02c302bc", /UTF-8/],
     [{ type: "enum", name: "E", symbols: ["A"] }, "02", /no symbol/],
     [{ type: "array", items: "null" }, "feffffffffff0100", /more items/],
     [record("R", { a: ["null", { type: "map", values: "int" }] }), "0280808020", /more items/],

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { avroCodec } from "../src/formats/avro.ts";
 import type { Codec } from "../src/formats/codec.ts";
 import { protobufCodec } from "../src/formats/protobuf.ts";
+import { decodeWith, encodeWith } from "./codecs.ts";
 import { generateAvro } from "./generate-avro.ts";
 import { generateProtobuf } from "./generate-protobuf.ts";
 import { concat, mutate, zigzag } from "./generate-values.ts";
@@ -13,8 +14,8 @@ const references = new Map<string, string>();
 
 /** Only the JSON and the type name reach the encoder, as they do through a broker. */
 function roundTrip(codec: Codec, body: Uint8Array) {
-  const { json, type } = codec.decode(body);
-  return { json, type, encoded: Buffer.from(codec.encode(json, { claimedType: type })) };
+  const { json, type } = decodeWith(codec, body);
+  return { json, type, encoded: encodeWith(codec, json, { claimedType: type }) };
 }
 
 function expectSameBytes(codec: Codec, body: Buffer, label: string): void {
@@ -30,7 +31,7 @@ function expectSameValueOrFailure(codec: Codec, body: Buffer, label: string): vo
   } catch {
     return;
   }
-  const second = codec.decode(first.encoded);
+  const second = decodeWith(codec, first.encoded);
   expect(second.type, label).toBe(first.type);
   expect(jsonEquals(parseJson(second.json), parseJson(first.json)), `${label} ${body.toString("hex")}`).toBe(true);
 }
@@ -57,7 +58,7 @@ it("encodes the JSON of generated Protobuf values to the same bytes", async () =
       const indexes = path.join() === "0" ? [] : path;
       const body = concat(zigzag(indexes.length), indexes.map(zigzag), value());
       expectSameBytes(codec, body, `seed ${seed}, ${name}`);
-      expect(codec.decode(body).type).toBe(name);
+      expect(decodeWith(codec, body).type).toBe(name);
       expectSameValueOrFailure(codec, mutate(random, body), `seed ${seed}, ${name}`);
     }
   }

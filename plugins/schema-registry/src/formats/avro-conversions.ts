@@ -1,21 +1,20 @@
-import { isUtf8 } from "node:buffer";
-import { Decimal, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
+/** The JSON forms of Avro's numbers, bytes and logical types. */
+import { Decimal, JsonNumber, type JsonValue } from "@mqb/json";
 import { readBase64, readDateTime } from "@mqb/sdk/tables";
+import type { AvroType } from "./avro-type.ts";
 
-export type JsonKind = "null" | "boolean" | "number" | "string" | "array" | "object";
-
-/** Converts between JSON and the values that avsc reads and writes. */
-export interface Converter<T = never> {
-  /** Describes the JSON values that `write` accepts. */
-  readonly expected: string;
-  /** What `read` returns: the usual kind, followed by that of exceptional values such as NaN. */
-  readonly kinds: readonly JsonKind[];
-  read(value: T): JsonValue;
+/** Converts between JSON and the value that the binary encoding holds. */
+export interface Conversion<T> extends Pick<AvroType, "expected" | "kinds"> {
+  /**
+   * Returns JSON text in ASCII.
+   * @throws If the value is invalid.
+   */
+  toJson(value: T): string;
   /**
    * Returns `undefined` if the value does not fit.
-   * @param isDefault The value is a default in a schema, where bytes are code points instead of Base64.
+   * @param isDefault See `Document`.
    */
-  write(json: JsonValue, isDefault: boolean): unknown;
+  fromJson(json: JsonValue, isDefault: boolean): T | undefined;
 }
 
 const NON_FINITE = new Set<JsonValue>(["NaN", "Infinity", "-Infinity"]);
@@ -23,74 +22,23 @@ const NANOS_PER_SECOND = 1_000_000_000n;
 const SECONDS_PER_DAY = 86_400n;
 const MAX_DECIMAL_DIGITS = 1000;
 
-/** Returns the converter of a primitive or fixed type. An unknown or invalid logical type is ignored, as Avro requires. */
-export function scalarConverter(type: string, attributes: JsonObject): Converter | undefined {
-  const logical = attributes.get("logicalType");
-  const number = (name: string) => (attributes.get(name) as JsonNumber | undefined)?.toNumber?.();
-  switch (type) {
-    case "null":
-      return {
-        expected: "null",
-        kinds: ["null"],
-        read: () => null,
-        write: (json) => (json === null ? null : undefined),
-      };
-    case "boolean":
-      return {
-        expected: "a boolean",
-        kinds: ["boolean"],
-        read: (value) => value,
-        write: (json) => (typeof json === "boolean" ? json : undefined),
-      };
-    case "string":
-      return STRING;
-    case "float":
-    case "double":
-      return floating(type);
-    case "int":
-    case "long":
-      return temporal(type, logical) ?? integer(type);
-    case "bytes":
-    case "fixed": {
-      const size = type === "fixed" ? number("size") : undefined;
-      const [precision = 0, scale = 0] = [number("precision"), number("scale")];
-      if (logical === "decimal" && precision > 0 && scale >= 0 && scale <= precision)
-        return decimal(precision, scale, size);
-      return logical === "uuid" && size === 16 ? UUID : bytes(size);
-    }
-    default:
-      return undefined;
-  }
-}
-
-/** Strings are read as bytes, because avsc would replace invalid UTF-8 silently. */
-export const STRING: Converter<Buffer> = {
-  expected: "a string",
-  kinds: ["string"],
-  read(value) {
-    if (!isUtf8(value)) throw new Error("a string is not valid UTF-8");
-    return value.toString();
-  },
-  write: (json) => (typeof json === "string" && !/\p{Surrogate}/u.test(json) ? Buffer.from(json) : undefined),
-};
-
-const UUID: Converter<Buffer> = {
+export const UUID: Conversion<Buffer> = {
   expected: "a UUID",
   kinds: ["string"],
-  read: (value) => value.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"),
-  write(json, isDefault) {
-    if (isDefault) return bytes(16).write(json, true);
+  toJson: (value) => `"${value.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}"`,
+  fromJson(json, isDefault) {
+    if (isDefault) return bytes(16).fromJson(json, true);
     const isUuid = typeof json === "string" && /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(json);
     return isUuid ? Buffer.from(json.replaceAll("-", ""), "hex") : undefined;
   },
 };
 
-function bytes(size: number | undefined): Converter<Buffer> {
+export function bytes(size: number | undefined): Conversion<Buffer> {
   return {
     expected: size === undefined ? "Base64" : `${size} bytes in Base64`,
     kinds: ["string"],
-    read: (value) => value.toString("base64"),
-    write(json, isDefault) {
+    toJson: (value) => `"${value.toString("base64")}"`,
+    fromJson(json, isDefault) {
       if (typeof json !== "string") return undefined;
       const value = isDefault ? latin1Bytes(json) : readBase64(json);
       return size === undefined || value?.length === size ? value : undefined;
@@ -116,57 +64,61 @@ function fit(type: "int" | "long", value: bigint | undefined): bigint | number |
   return type === "int" ? Number(value) : value;
 }
 
-function integer(type: "int" | "long"): Converter<number | bigint> {
+export function integer(type: "int" | "long"): Conversion<number | bigint> {
   return {
     expected: `a ${type === "int" ? 32 : 64}-bit integer`,
     kinds: ["number"],
-    read(value) {
+    toJson(value) {
       if (type === "int" && value !== (Number(value) | 0)) throw new Error("an int has more than 32 bits");
-      return JsonNumber.of(value);
+      return String(value);
     },
-    write: (json) => fit(type, numberOf(json)?.toBigInt()),
+    fromJson: (json) => fit(type, numberOf(json)?.toBigInt()),
   };
 }
 
-function floating(type: "float" | "double"): Converter<number> {
+export function floating(type: "float" | "double"): Conversion<number> {
   const round = type === "float" ? Math.fround : Number;
-  const read = (value: number): JsonValue => {
-    if (!Number.isFinite(value)) return String(value);
+  const toJson = (value: number): string => {
+    if (!Number.isFinite(value)) return `"${value}"`;
     // Without the fraction, Python reads it as the integer 0.
-    if (Object.is(value, -0)) return new JsonNumber("-0.0");
+    if (Object.is(value, -0)) return "-0.0";
     for (let digits = 6; type === "float" && value !== 0 && digits <= 9; digits++) {
       const short = Number(value.toPrecision(digits));
-      if (round(short) === value) return JsonNumber.of(short);
+      if (round(short) === value) return numberText(short);
     }
-    return JsonNumber.of(value);
+    return numberText(value);
   };
   return {
     expected: `a number that fits a ${type}`,
     kinds: ["number", "string"],
-    read,
-    write(json) {
+    toJson,
+    fromJson(json) {
       if (NON_FINITE.has(json)) return Number(json);
       const number = numberOf(json);
       const value = round(number?.toNumber() ?? Number.NaN);
       if (!number || !Number.isFinite(value)) return undefined;
       // Fractions are approximate by nature, but an integer is probably an identifier.
       const isRounded = /^-?\d+$/.test(number.text) && BigInt(value) !== number.toBigInt();
-      return isRounded && !number.equals(read(value) as JsonNumber) ? undefined : value;
+      return isRounded && !number.equals(new JsonNumber(toJson(value))) ? undefined : value;
     },
   };
 }
 
-function decimal(precision: number, scale: number, size: number | undefined): Converter<Buffer> {
+function numberText(value: number): string {
+  return Math.abs(value) < 1e21 ? String(value) : JsonNumber.of(value).text;
+}
+
+export function decimal(precision: number, scale: number, size: number | undefined): Conversion<Buffer> {
   return {
     expected: `a decimal with at most ${precision - scale} digits before and ${scale} after the point`,
     kinds: ["number"],
-    read(value) {
+    toJson(value) {
       if (value.length > MAX_DECIMAL_DIGITS || scale > MAX_DECIMAL_DIGITS) throw new Error("a decimal is too long");
       const unscaled = BigInt.asIntN(value.length * 8, BigInt(`0x0${value.toString("hex")}`));
-      return new JsonNumber(String(new Decimal(unscaled, scale)));
+      return String(new Decimal(unscaled, scale));
     },
-    write(json, isDefault) {
-      if (isDefault && typeof json === "string") return bytes(size).write(json, true);
+    fromJson(json, isDefault) {
+      if (isDefault && typeof json === "string") return bytes(size).fromJson(json, true);
       const [mantissa, exponent = "0"] = numberOf(json)?.text.split(/e/i) ?? [];
       const unscaled = mantissa && new JsonNumber(`${mantissa}e${BigInt(exponent) + BigInt(scale)}`).toBigInt();
       if (typeof unscaled !== "bigint" || String(unscaled).replace("-", "").length > precision) return undefined;
@@ -184,7 +136,10 @@ function decimal(precision: number, scale: number, size: number | undefined): Co
 }
 
 /** Dates, times and timestamps are ISO 8601 strings. A value that this form cannot represent remains an integer. */
-function temporal(type: "int" | "long", logical: JsonValue | undefined): Converter<number | bigint> | undefined {
+export function temporal(
+  type: "int" | "long",
+  logical: JsonValue | undefined,
+): Conversion<number | bigint> | undefined {
   const [, kind, unit] =
     /^(date|time|timestamp|local-timestamp)(?:-(millis|micros|nanos))?$/.exec(
       typeof logical === "string" ? logical : "",
@@ -198,18 +153,18 @@ function temporal(type: "int" | "long", logical: JsonValue | undefined): Convert
   return {
     expected: `a ${logical as string} such as "${example}"${digits > 0 ? ` with at most ${digits} decimal places` : ""}`,
     kinds: ["string", "number"],
-    read(value) {
+    toJson(value) {
       const nanos = BigInt(value) * nanosPerUnit;
       const fraction = ((nanos % NANOS_PER_SECOND) + NANOS_PER_SECOND) % NANOS_PER_SECOND;
       const iso = new Date(Number((nanos - fraction) / 1_000_000n)).toJSON() as string | null;
-      if (!iso || !/^\d{4}-/.test(iso)) return plain.read(value);
-      if (kind === "date") return iso.slice(0, 10);
+      if (!iso || !/^\d{4}-/.test(iso)) return plain.toJson(value);
+      if (kind === "date") return `"${iso.slice(0, 10)}"`;
       const text = `${iso.slice(0, 20)}${String(fraction).padStart(9, "0").slice(0, digits)}`;
-      if (kind === "time") return text.startsWith("1970-01-01") ? text.slice(11) : plain.read(value);
-      return kind === "timestamp" ? `${text}Z` : text;
+      if (kind === "time") return text.startsWith("1970-01-01") ? `"${text.slice(11)}"` : plain.toJson(value);
+      return kind === "timestamp" ? `"${text}Z"` : `"${text}"`;
     },
-    write(json) {
-      if (typeof json !== "string") return plain.write(json, false);
+    fromJson(json) {
+      if (typeof json !== "string") return plain.fromJson(json, false);
       const time = readDateTime(kind === "time" ? `1970-01-01T${json}` : json);
       // A value has exactly the parts of its type, so that a union takes the right branch.
       if (!time || time.hasTime === (kind === "date") || (time.offset !== undefined) !== (kind === "timestamp"))

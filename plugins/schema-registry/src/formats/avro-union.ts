@@ -1,150 +1,197 @@
-import { isJsonArray, isJsonObject, JsonNumber, type JsonObject, type JsonValue } from "@mqb/json";
-import type { Converter, JsonKind } from "./avro-scalars.ts";
+import { encodeKey, FieldKind, NO_NODE } from "@mqb/json";
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
+import { writeInteger } from "./avro-binary.ts";
+import type { Decoding } from "./avro-decoding.ts";
+import { type AvroType, type Document, encodeAs, type JsonKind, Mismatch, valuesOf } from "./avro-type.ts";
 
-/** A value that does not fit its type. The path is completed while the error propagates. */
-export class Mismatch extends Error {
-  readonly path: string[] = [];
-}
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+
+/** The kind of a JSON value that is no number, by its first byte. */
+const KINDS: ReadonlyMap<number | undefined, JsonKind> = new Map([
+  [0x6e, "null"],
+  [0x74, "boolean"],
+  [0x66, "boolean"],
+  [0x22, "string"],
+  [0x5b, "array"],
+  [OPEN_OBJECT, "object"],
+]);
 
 /** A value that fits several branches of a union. An enclosing union must not take another branch instead. */
 class Ambiguity extends Mismatch {}
 
-/**
- * Converts a value for avsc.
- * @param key The field name, map key or array index of the value.
- * @throws {Mismatch}
- */
-export function write(node: Converter, json: JsonValue, isDefault: boolean, key?: string): unknown {
-  try {
-    const value = node.write(json, isDefault);
-    if (value === undefined) throw new Mismatch(`must be ${node.expected}`);
-    return value;
-  } catch (error) {
-    if (error instanceof Mismatch && key !== undefined) error.path.unshift(key);
-    throw error;
-  }
-}
-
-export function mismatchAt(key: string, message: string): Mismatch {
-  const error = new Mismatch(message);
-  error.path.push(key);
-  return error;
-}
-
-export interface Branch extends Converter {
+interface Branch {
+  readonly type: AvroType;
+  readonly position: number;
+  /** Unique in the union. */
   readonly name: string;
-  /** The name under which avsc wraps a value of this branch. */
-  readonly key: string;
+  /** The name as a JSON key. */
+  readonly tag: Buffer;
 }
 
-type Wrapped = Readonly<Record<string, { readonly value: unknown }>>;
-
-/** The result of trying the branches. */
-interface Choice {
-  readonly value?: Wrapped | undefined;
-  /** Why an array or object fits no branch. */
-  readonly mismatch?: Pick<Mismatch, "message" | "path"> | undefined;
-}
+/** The result of trying the branches: the one that fits, or why an array or object fits none. */
+type Choice = Branch | Mismatch | undefined;
 
 /**
  * In JSON, a union is the value of its branch if the kind of that value identifies the branch. Otherwise it is tagged as
  * in Avro's JSON encoding: `{"bytes": "/wA="}`. A union that can have tags also tags its records and maps, so that
  * they are not mistaken for one.
  */
-export function union(declared: readonly Branch[]): Converter<Wrapped> {
-  // Some libraries accept a type twice, with different logical types.
-  const branches = declared.map((branch, index) => {
-    const isRepeated = declared.findIndex(({ name }) => name === branch.name) < index;
-    return isRepeated ? { ...branch, name: `${branch.name}.${index}` } : branch;
-  });
-  const byKey = new Map(branches.map((branch) => [branch.key, branch]));
-  const byName = new Map(branches.map((branch) => [branch.name, branch]));
-  const kinds = branches.flatMap((branch) => branch.kinds);
-  const hasTags = new Set(kinds).size < kinds.length;
-  const owners = new Map(kinds.map((kind) => [kind, ownersOf(branches, kind)]));
-  /** Without it, a recursive type with several records would be searched in exponential time. */
-  const choices = (owners.get("object")?.length ?? 0) > 1 ? new WeakMap<JsonObject, Choice>() : undefined;
+export class UnionType implements AvroType {
+  readonly name = "union";
+  readonly expected: string;
+  readonly kinds: readonly JsonKind[];
+  private readonly branches: readonly Branch[];
+  private readonly byName: ReadonlyMap<string, Branch>;
+  private readonly hasTags: boolean;
+  private readonly owners: ReadonlyMap<JsonKind, readonly Branch[]>;
+  /** By node. Without it, a recursive type with several records would be searched in exponential time. */
+  private readonly choices = new WeakMap<Document, Map<number, Choice>>();
 
-  function isPlain(branch: Branch, kind: JsonKind): boolean {
-    const candidates = owners.get(kind)!;
-    return !hasTags || (kind !== "object" && candidates.length === 1 && candidates[0] === branch);
+  constructor(types: readonly AvroType[]) {
+    if (types.length === 0) throw new Error("empty union");
+
+    this.branches = types.map((type, position) => {
+      // Some libraries accept a type twice, with different logical types.
+      const isRepeated = types.findIndex(({ name }) => name === type.name) < position;
+      const name = isRepeated ? `${type.name}.${position}` : type.name;
+      return { type, position, name, tag: encodeKey(name) };
+    });
+    this.byName = new Map(this.branches.map((branch) => [branch.name, branch]));
+    this.expected = types.map(({ expected }) => expected).join(" or ");
+    this.kinds = types.flatMap(({ kinds }) => kinds);
+    this.hasTags = new Set(this.kinds).size < this.kinds.length;
+    this.owners = new Map(this.kinds.map((kind) => [kind, ownersOf(this.branches, kind)]));
   }
 
-  function writeTagged(json: JsonObject): Wrapped | undefined {
-    if (json.size !== 1 || (!hasTags && owners.has("object"))) return undefined;
-    const [name, value] = [...json][0]!;
-    const branch = byName.get(name);
-    return branch && { [branch.key]: { value: write(branch, value, false, name) } };
+  decode(decoding: Decoding): void {
+    const branch = this.branches[decoding.integer()];
+    if (!branch) throw new Error("invalid union index");
+
+    if (this.hasTags) this.decodeWithTag(branch, decoding);
+    else branch.type.decode(decoding);
   }
 
-  function writePlain(json: JsonValue): Choice {
-    const choice = choose(owners.get(kindOf(json)) ?? [], json, false);
-    // A number in a string, or a timestamp as an integer, is accepted if no branch of its own kind fits.
-    return choice.value || choice.mismatch ? choice : choose(branches, json, false);
+  encode(document: Document, node: number, out: GrowingBuffer): boolean {
+    if (document.isDefault) return isChosen(choose(this.branches, document, node, out));
+
+    const { index } = document;
+    const kind = kindAt(index.bytes, index.start(node));
+    if (kind === "object" && this.encodeTagged(document, node, out)) return true;
+
+    const owners = this.owners.get(kind) ?? [];
+    if (index.kind(node) < FieldKind.object || owners.length <= 1)
+      return isChosen(this.choosePlain(owners, document, node, out));
+
+    const choices = this.choices.get(document) ?? new Map<number, Choice>();
+    this.choices.set(document, choices);
+    const known = choices.get(node);
+    if (known) return isChosen(known instanceof Mismatch ? known : choose([known], document, node, out));
+
+    const choice = this.choosePlain(owners, document, node, out);
+    choices.set(node, choice);
+    return isChosen(choice);
   }
 
-  function writeObject(json: JsonObject): Choice {
-    const value = writeTagged(json);
-    if (value) return { value };
-    const choice = choices?.get(json) ?? writePlain(json);
-    choices?.set(json, choice);
-    return choice;
+  /** A union counts as its largest branch. */
+  countValues(seen: Set<AvroType>): number {
+    return Math.max(...this.branches.map(({ type }) => valuesOf(type, seen)));
   }
 
-  return {
-    expected: branches.map(({ expected }) => expected).join(" or "),
-    kinds,
-    read(wrapped) {
-      const [key, { value }] = Object.entries(wrapped)[0]!;
-      const branch = byKey.get(key)!;
-      const json = branch.read(value as never);
-      return isPlain(branch, kindOf(json)) ? json : new Map([[branch.name, json]]);
-    },
-    write(json, isDefault) {
-      if (isDefault) return unwrap(choose(branches, json, true));
-      return unwrap(isJsonObject(json) ? writeObject(json) : writePlain(json));
-    },
-  };
+  /** Writes the tag that the usual kind of the branch needs, and corrects that after an exceptional value. */
+  private decodeWithTag(branch: Branch, decoding: Decoding): void {
+    const { out } = decoding;
+    const start = out.length;
+    const hasTag = this.needsTag(branch, branch.type.kinds[0]!);
+    if (hasTag) openTag(branch, out);
+
+    const valueStart = out.length;
+    branch.type.decode(decoding);
+
+    const needsTag = this.needsTag(branch, kindAt(out.bytes, valueStart));
+    if (needsTag !== hasTag) {
+      const value = Buffer.from(out.written(valueStart));
+      out.length = start;
+      if (needsTag) openTag(branch, out);
+      out.put(value);
+    }
+    if (needsTag) out.byte(CLOSE_OBJECT);
+  }
+
+  private needsTag(branch: Branch, kind: JsonKind): boolean {
+    const owners = this.owners.get(kind);
+    return kind === "object" || owners?.length !== 1 || owners[0] !== branch;
+  }
+
+  /** Returns false if the object is not a tagged value. */
+  private encodeTagged(document: Document, object: number, out: GrowingBuffer): boolean {
+    const { index } = document;
+    const member = index.first(object);
+    if (member === NO_NODE || index.next(member) !== NO_NODE) return false;
+    if (!this.hasTags && this.owners.has("object")) return false;
+
+    const branch = this.byName.get(index.key(member));
+    if (!branch) return false;
+    writeInteger(branch.position, out);
+    encodeAs(branch.type, document, member, out, branch.name);
+    return true;
+  }
+
+  /** A number in a string, or a timestamp as an integer, is accepted if no branch of its own kind fits. */
+  private choosePlain(owners: readonly Branch[], document: Document, node: number, out: GrowingBuffer): Choice {
+    return choose(owners, document, node, out) ?? choose(this.branches, document, node, out);
+  }
 }
 
 /** The branches whose values usually have this kind or, if there are none, those whose values exceptionally do. */
 function ownersOf(branches: readonly Branch[], kind: JsonKind): Branch[] {
-  const usual = branches.filter(({ kinds }) => kinds[0] === kind);
-  return usual.length > 0 ? usual : branches.filter(({ kinds }) => kinds.includes(kind));
+  const usual = branches.filter(({ type }) => type.kinds[0] === kind);
+  return usual.length > 0 ? usual : branches.filter(({ type }) => type.kinds.includes(kind));
 }
 
-/** @param isDefault Avro gives a default to the first branch that fits. Any other value must fit only one. */
-function choose(branches: readonly Branch[], json: JsonValue, isDefault: boolean): Choice {
-  const fitting: string[] = [];
-  let chosen: Wrapped | undefined;
+/**
+ * Appends the encoding of the branch that fits. Avro gives a default to the first such branch.
+ * @throws {Ambiguity} If any other value fits several.
+ */
+function choose(branches: readonly Branch[], document: Document, node: number, out: GrowingBuffer): Choice {
+  let chosen: Branch | undefined;
+  let rivals = "";
   let mismatch: Mismatch | undefined;
+
   for (const branch of branches) {
+    const start = out.length;
     try {
-      const value = branch.write(json, isDefault);
-      if (value === undefined) continue;
-      chosen = { [branch.key]: { value } };
-      fitting.push(branch.name);
-      if (isDefault) break;
+      writeInteger(branch.position, out);
+      if (!branch.type.encode(document, node, out)) out.length = start;
+      else if (document.isDefault) return branch;
+      else if (chosen) rivals += ` and ${branch.name}`;
+      else chosen = branch;
     } catch (error) {
       if (!(error instanceof Mismatch) || error instanceof Ambiguity) throw error;
+      out.length = start;
       mismatch ??= error;
     }
   }
-  if (fitting.length <= 1) return { value: chosen, mismatch };
-  throw new Ambiguity(`fits the union branches ${fitting.join(" and ")}; name one, as in {"${fitting[0]}": …}`);
+
+  if (!chosen || rivals === "") return chosen ?? mismatch;
+  throw new Ambiguity(`fits the union branches ${chosen.name}${rivals}; name one, as in {"${chosen.name}": …}`);
 }
 
-function unwrap({ value, mismatch }: Choice): Wrapped | undefined {
-  if (value || !mismatch) return value;
+/** @throws {Mismatch} That of the choice. */
+function isChosen(choice: Choice): boolean {
+  if (!(choice instanceof Mismatch)) return choice !== undefined;
+
   // A copy, because the choice may be used again and the path grows as the error propagates.
-  const error = new Mismatch(mismatch.message);
-  error.path.push(...mismatch.path);
+  const error = new Mismatch(choice.message);
+  error.path.push(...choice.path);
   throw error;
 }
 
-function kindOf(json: JsonValue): JsonKind {
-  if (json === null) return "null";
-  if (json instanceof JsonNumber) return "number";
-  if (isJsonArray(json)) return "array";
-  return typeof json as JsonKind;
+function openTag({ tag }: Branch, out: GrowingBuffer): void {
+  out.byte(OPEN_OBJECT);
+  out.put(tag);
+}
+
+function kindAt(json: Uint8Array, start: number): JsonKind {
+  return KINDS.get(json[start]) ?? "number";
 }

@@ -1,13 +1,13 @@
-/** Converts between JSON and the bytes that follow the schema id. Both functions throw if the input is invalid. */
-export interface Codec {
-  decode(body: Uint8Array): Decoded;
-  encode(json: Uint8Array, hints?: EncodeHints): Uint8Array;
-}
+import type { GrowingBuffer } from "@mqb/sdk/unstable";
 
-export interface Decoded {
-  readonly json: Uint8Array;
-  /** The full name of the Protobuf message or Avro record. */
-  readonly type?: string | undefined;
+/**
+ * Converts between JSON and the bytes that follow the schema id. Both functions append their result to `out`. They throw if the
+ * input is invalid, and the caller then discards what they have appended.
+ */
+export interface Codec {
+  /** Returns the full name of the Protobuf message or Avro record. */
+  decode(body: Uint8Array, out: GrowingBuffer): string | undefined;
+  encode(json: Uint8Array, out: GrowingBuffer, hints?: EncodeHints): void;
 }
 
 export interface EncodeHints {

@@ -12,14 +12,15 @@ import type { Codec } from "./codec.ts";
 export async function jsonSchemaCodec(schema: RegisteredSchema, encodes: boolean): Promise<Codec> {
   const validate = encodes ? await compile(schema) : undefined;
   return {
-    decode(body) {
+    decode(body, out) {
       parseJson(body);
-      return { json: body };
+      out.put(body);
+      return undefined;
     },
-    encode(json) {
+    encode(json, out) {
       // Validation would see only the last of two equal keys.
       parseJson(json, { duplicateKeys: "reject" });
-      if (validate!(JSON.parse(asBuffer(json).toString()))) return json;
+      if (validate!(JSON.parse(asBuffer(json).toString()))) return out.put(json);
       const { instancePath, message, params } = validate!.errors![0]!;
       const extra = typeof params["additionalProperty"] === "string" ? ` (${params["additionalProperty"]})` : "";
       throw new Error(`${instancePath || "the payload"} ${message}${extra}`);

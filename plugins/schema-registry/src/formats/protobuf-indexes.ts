@@ -6,12 +6,10 @@
  */
 import type { DescFile, DescMessage } from "@mqb/protobuf";
 import { asBuffer } from "@mqb/sdk";
-import avro from "avsc";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
+import { AvroReader, writeInteger } from "./avro-binary.ts";
 
 const MAX_NESTING = 100;
-
-/** Message indexes are zigzag varints, like Avro's int. */
-const varint = avro.Type.forSchema("int");
 
 /** Whether map entries have an index. */
 export type Counting = "count" | "skip" | "unknown";
@@ -58,23 +56,25 @@ export function indexPaths(file: DescFile, counting: Counting): IndexPaths {
   };
 }
 
+/** Message indexes are zigzag varints, like Avro's int. */
 export function writeIndexes(path: readonly number[]): Uint8Array {
   // An empty list is the short form for the first message type.
   const indexes = path.length === 1 && path[0] === 0 ? [] : path;
-  return Buffer.concat([indexes.length, ...indexes].map((value) => varint.toBuffer(value)));
+  const out = new GrowingBuffer();
+  for (const value of [indexes.length, ...indexes]) writeInteger(value, out);
+  return Buffer.from(out.written());
 }
 
 /** Splits a body into its path, which is never empty, and the message. */
 export function readIndexes(body: Uint8Array): { path: number[]; rest: Uint8Array } {
-  let offset = 0;
+  const reader = new AvroReader(asBuffer(body));
   const next = (): number => {
-    const result = varint.decode(asBuffer(body), offset) as { value: number; offset: number };
-    if (result.offset < 0) throw new Error("the message indexes are truncated");
-    offset = result.offset;
-    return result.value;
+    const value = reader.integer();
+    if (reader.isTruncated) throw new Error("the message indexes are truncated");
+    return value;
   };
   const count = next();
   if (count < 0 || count > MAX_NESTING) throw new Error(`${count} is not a valid number of message indexes`);
   const path = count === 0 ? [0] : Array.from({ length: count }, next);
-  return { path, rest: body.subarray(offset) };
+  return { path, rest: body.subarray(reader.at) };
 }

@@ -4,7 +4,7 @@ import { describeError } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
 import type { RegisteredSchema } from "../client.ts";
 import type { Config } from "../config.ts";
-import type { Codec, Decoded, EncodeHints } from "./codec.ts";
+import type { Codec, EncodeHints } from "./codec.ts";
 import { builtInFile } from "./protobuf-built-in.ts";
 import { type Counting, indexPaths, readIndexes, writeIndexes } from "./protobuf-indexes.ts";
 
@@ -27,6 +27,11 @@ interface MessageType {
   readonly prefix: Uint8Array | undefined;
 }
 
+interface Decoded {
+  readonly json: Uint8Array;
+  readonly type: string;
+}
+
 type Options = Pick<Config, "message_name" | "map_entries">;
 
 export async function protobufCodec(schema: RegisteredSchema, options: Options): Promise<Codec> {
@@ -46,12 +51,15 @@ export async function protobufCodec(schema: RegisteredSchema, options: Options):
   const encode = encoderOf([...types.values()], options.message_name ?? undefined);
   return {
     encode,
-    decode(body) {
+    decode(body, out) {
       const { path, rest } = readIndexes(body);
       const candidates = typesAt(path).map((type) => types.get(type)!);
       if (candidates.length === 0)
         throw new Error(`the message indexes [${path.join()}] do not identify a message type; ${COUNTING_HINT}`);
-      return decodeOneOf(candidates, rest);
+
+      const { json, type } = decodeOneOf(candidates, rest);
+      out.put(json);
+      return type;
     },
   };
 }
@@ -79,21 +87,22 @@ function encoderOf(types: readonly MessageType[], messageName: string | undefine
     const names = types.map(({ name }) => name).join(", ");
     throw new Error(`it does not define ${messageName ?? "a message"}; it defines ${names || "nothing"}`);
   }
-  return (json, { claimedType, decodedType, original }: EncodeHints = {}) => {
+  return (json, out, { claimedType, decodedType, original }: EncodeHints = {}) => {
     const decoded = byName.get(decodedType);
     if (decoded && configured && decoded !== configured) {
       throw new Error(
         `it was decoded as ${decoded.name}, but message_name is ${configured.name}; remove message_name to keep each type`,
       );
     }
-    if (original) return original;
+    if (original) return out.put(original);
     const named = configured ?? decoded ?? byName.get(claimedType);
     const { name, codec, prefix } = named ?? types[0]!;
     if (!prefix) throw new Error(`the message indexes of ${name} depend on the consumer; ${COUNTING_HINT}`);
     const bytes = codec.fromJson(json);
     const rival = named || types.length === 1 ? undefined : findRival(types.slice(1), json);
     if (rival) throw new Error(`it fits both ${name} and ${rival.name}; set message_name`);
-    return Buffer.concat([prefix, bytes]);
+    out.put(prefix);
+    out.put(bytes);
   };
 }
 
