@@ -54,7 +54,9 @@ it.each([1, 2, 3, 4, 5])("keeps the order of mixed schemas, tombstones and failu
       type: message.metadata.get("mqb.schema.type"),
     })),
   ).toEqual(
-    rows.flatMap(({ json, avro, type }, index) => (json === undefined ? [] : { id: messages[index]!.id, json, avro, type })),
+    rows.flatMap(({ json, avro, type }, index) =>
+      json === undefined ? [] : { id: messages[index]!.id, json, avro, type },
+    ),
   );
   const { starts } = batch.unsafeSlab!;
   expect(starts).toEqual(starts.toSorted());

@@ -116,7 +116,7 @@ function integerType(name: "int" | "long", conversion: Conversion<number | bigin
     encode(document, node, out) {
       const short = shortNumber(document.index, node);
       const isExact = isLong ? Number.isInteger(short) : short === (short | 0);
-      const value = isExact ? short : valueOf(conversion, document, node);
+      const value = isExact ? short : convertedValue(conversion, document, node);
       if (value !== undefined) writeInteger(value, out);
       return value !== undefined;
     },
@@ -140,7 +140,7 @@ function floatingType(name: "float" | "double"): AvroType {
       // The conversion decides about the sign of zero, and about an integer that a float may round.
       const short = shortNumber(document.index, node);
       const fits = Math.abs(short) > 0 && (isDouble || !Number.isInteger(short));
-      const value = fits ? short : valueOf(conversion, document, node);
+      const value = fits ? short : convertedValue(conversion, document, node);
       if (value === undefined) return false;
 
       const bytes = out.reserve(size);
@@ -162,7 +162,7 @@ function bytesType(conversion: Conversion<Buffer>, size: number | undefined): Av
       if (decoding.skip(length)) writeJsonOf(conversion, bytes.subarray(at, at + length), decoding);
     },
     encode(document, node, out) {
-      const value = valueOf(conversion, document, node);
+      const value = convertedValue(conversion, document, node);
       if (value === undefined) return false;
 
       if (isLengthWritten) writeInteger(value.length, out);
@@ -186,7 +186,7 @@ function writeJsonOf<T>(conversion: Conversion<T>, value: T, decoding: Decoding)
   }
 }
 
-function valueOf<T>(conversion: Conversion<T>, { index, isDefault }: Document, node: number): T | undefined {
+function convertedValue<T>(conversion: Conversion<T>, { index, isDefault }: Document, node: number): T | undefined {
   return index.kind(node) >= FieldKind.object ? undefined : conversion.fromJson(index.value(node), isDefault);
 }
 
