@@ -147,7 +147,7 @@ test.each([
   ["merge([{ b: 0 }, $root])", '{"a":{"x":-0,"y":1.0},"b":2}', '{"b":2,"a":{"x":0,"y":1}}'],
   ["merge([a, b])", '{"a":[1],"b":[2]}', "[1,2]"],
   ["mergeDeep([$root, { a: { y: [2] } }])", '{"a":{"y":[1],"x":0}}', '{"a":{"y":[1,2],"x":0}}'],
-  ["merge([$root, { n: 1 }])", '{"n":1e400}', "failed: the expression failed: a number is too large"],
+  ["merge([$root, { n: 1 }])", '{"n":1e400}', "failed: a number is too large"],
 ])("%s writes %s as %s", (source, row, expected) => {
   const one = evaluator(source);
   const into = new Bytes();
