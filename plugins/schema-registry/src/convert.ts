@@ -10,12 +10,13 @@ import {
 } from "@mqb/sdk";
 import { readBase64 } from "@mqb/sdk/tables";
 import { BufferPool, type GrowingBuffer } from "@mqb/sdk/unstable";
+import type { SchemaId } from "./client.ts";
 import type { Config } from "./config.ts";
 import { ConvertedBatch } from "./converted-batch.ts";
 import { conversionErrors } from "./errors.ts";
 import { type Frame, idHeader, type Part, prefixOf, readFrame, withoutIdHeader } from "./framing.ts";
-import { type Origin, originOf, TYPE_KEY } from "./origin.ts";
-import type { Schemas, Writer } from "./schemas.ts";
+import { type DecodedType, type Origin, originOf, TYPE_KEY } from "./origin.ts";
+import type { CompiledSchema, Schemas, Writer } from "./schemas.ts";
 
 /** A message that does not fit the cached latest version is retried with a newer one, at most this often. */
 const RELOAD_INTERVAL_MS = 1000;
@@ -40,40 +41,71 @@ export function decoder(schemas: Schemas, config: Config, context: OpenContext, 
     : undefined;
   const header = idHeader(part);
   const pool = new BufferPool();
+
+  async function readerOf(id: SchemaId, topicName: string | undefined): Promise<Reader> {
+    // Registries reject ids outside the signed range with statuses that look like an outage.
+    const isValid = typeof id === "string" || id < 2 ** 31;
+    const codec = isValid ? await schemas.codec(id, topicName && `${topicName}-${part}`) : undefined;
+    if (!codec && isValid && config.on_unknown_schema === "retry") {
+      const hint = "check that the producer uses this registry, or set on_unknown_schema: reject";
+      throw errors.NOT_FOUND({ target: `schema ${id} in ${target}` }, { hint });
+    }
+    return { id, topicName, decode: codec && decoderOf(id, codec) };
+  }
+
   return async (batch) => {
     const results = new ConvertedBatch(batch, pool, EXPANSION * batch.byteLength);
-    const payloads = payloadsOf(batch);
-    const frames = new Array<Frame>(batch.length);
-    // A Protobuf message with only default values has no bytes.
-    const hasData = (index: number): boolean =>
-      payloads[index]!.length > 0 || (!!batch.metadata(index).get(header) && !batch.metadata(index).has(TOMBSTONE));
-    const decode = async (id: Frame["id"], subject: string | undefined, indices: readonly number[]): Promise<void> => {
-      // Registries reject ids outside the signed range with statuses that look like an outage.
-      const isValid = typeof id === "string" || id < 2 ** 31;
-      const codec = isValid ? await schemas.codec(id, subject) : undefined;
-      if (!codec && isValid && config.on_unknown_schema === "retry") {
-        const hint = "check that the producer uses this registry, or set on_unknown_schema: reject";
-        throw errors.NOT_FOUND({ target: `schema ${id} in ${target}` }, { hint });
-      }
-      if (!codec) {
-        for (const index of indices) results.reject(index, conversionErrors.UNKNOWN_SCHEMA({ id, target }));
-        return;
+    const readers = new Map<string, Reader>();
+    let reader: Reader | undefined;
+
+    for (let index = 0; index < batch.length; index++) {
+      // It reads the metadata once, and unlike the result of `at`, the batch does not keep it.
+      const message = Message.in(batch, index);
+      const { payload, metadata } = message;
+      // A Protobuf message with only default values has no bytes.
+      if (payload.length === 0 && (!metadata.get(header) || metadata.has(TOMBSTONE))) continue;
+
+      let frame: Frame;
+      let topicName: string | undefined;
+      try {
+        frame = readFrame(payload, metadata, part);
+        topicName = topic?.resolve(batchOf([message]), 0);
+      } catch (error) {
+        if (!isMqbError(error)) throw error;
+        results.reject(index, error);
+        continue;
       }
 
-      const { fingerprint, avro } = codec;
-      const write = (index: number, out: GrowingBuffer): Origin => {
-        const { body } = frames[index]!;
-        return { id, fingerprint, type: codec.decode(body, out), body, avro };
-      };
-      for (const index of indices) results.convert(index, "decode", id, write);
-    };
-    const idAt = (index: number) => (frames[index] = readFrame(payloads[index]!, batch.metadata(index), part)).id;
-    for (const [id, indices] of groupBy(results, indicesWhere(batch, hasData), idAt)) {
-      for (const [name, group] of groupBy(results, indices, (index) => topic?.resolve(batch, index))) {
-        await decode(id, name && `${name}-${part}`, group);
+      const { id, body } = frame;
+      if (reader?.id !== id || reader.topicName !== topicName) {
+        const key = `${id} ${topicName ?? ""}`;
+        reader = readers.get(key) ?? (await readerOf(id, topicName));
+        readers.set(key, reader);
       }
+
+      const { decode } = reader;
+      if (decode) results.convert(index, "decode", id, (_, out) => decode(body, out));
+      else results.reject(index, conversionErrors.UNKNOWN_SCHEMA({ id, target }));
     }
     return results;
+  };
+}
+
+/** Decodes the messages of a batch that have one schema id and topic. */
+interface Reader {
+  readonly id: SchemaId;
+  readonly topicName: string | undefined;
+  /** `undefined` if the registry does not know the schema. */
+  readonly decode: ((body: Uint8Array, out: GrowingBuffer) => DecodedType) | undefined;
+}
+
+function decoderOf(id: SchemaId, codec: CompiledSchema): Reader["decode"] {
+  const { fingerprint, avro } = codec;
+  let last: DecodedType | undefined;
+  return (body, out) => {
+    const type = codec.decode(body, out);
+    if (!last || last.type !== type) last = { id, fingerprint, avro, type };
+    return last;
   };
 }
 
@@ -118,18 +150,24 @@ export function encoder(schemas: Schemas, config: Config, context: OpenContext, 
   const pool = new BufferPool();
   return async (batch) => {
     const results = new ConvertedBatch(batch, pool, batch.byteLength);
-    const payloads = payloadsOf(batch);
-    const origins = payloads.map(originOf);
+    const origins: (Origin | undefined)[] = [];
+    const nonEmpty: number[] = [];
+    for (let index = 0; index < batch.length; index++) {
+      const payload = batch.payload(index);
+      origins.push(originOf(payload));
+      if (payload.length > 0) nonEmpty.push(index);
+    }
+
     const encode = ({ id, codec }: Writer, indices: readonly number[]): void => {
       const prefix = prefixOf(id);
       const write = (index: number, out: GrowingBuffer): undefined => {
         const origin = origins[index];
         out.put(prefix);
-        codec.encode(payloads[index]!, out, {
+        codec.encode(batch.payload(index), out, {
           // Only Protobuf has several types in a schema, and reading metadata may have to decode it.
           claimedType: codec.avro === undefined ? batch.metadata(index).get(TYPE_KEY) : undefined,
           decodedType: origin?.type,
-          original: origin?.fingerprint === codec.fingerprint ? origin.body : undefined,
+          original: origin?.fingerprint === codec.fingerprint ? origin.body() : undefined,
         });
       };
       for (const index of indices) results.convert(index, "encode", id, write);
@@ -150,7 +188,6 @@ export function encoder(schemas: Schemas, config: Config, context: OpenContext, 
       const latest = await schemas.writer(name, RELOAD_INTERVAL_MS);
       if (latest.id !== writer.id) encode(latest, invalid);
     };
-    const nonEmpty = indicesWhere(batch, (index) => payloads[index]!.length > 0);
     for (const [name, indices] of groupBy(results, nonEmpty, (index) => subject?.resolve(batch, index) ?? "")) {
       for (const sameId of groupBy(results, indices, (index) => origins[index]?.id).values()) {
         // Topics of different contexts have different schemas under one id.
@@ -161,18 +198,6 @@ export function encoder(schemas: Schemas, config: Config, context: OpenContext, 
     }
     return results;
   };
-}
-
-function payloadsOf(batch: MessageBatch): Uint8Array[] {
-  const payloads: Uint8Array[] = [];
-  for (let index = 0; index < batch.length; index++) payloads.push(batch.payload(index));
-  return payloads;
-}
-
-function indicesWhere({ length }: MessageBatch, test: (index: number) => boolean): number[] {
-  const indices: number[] = [];
-  for (let index = 0; index < length; index++) if (test(index)) indices.push(index);
-  return indices;
 }
 
 /** Groups indices by their key. An error of `keyOf` rejects the message at that index. */

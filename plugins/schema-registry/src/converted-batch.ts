@@ -17,8 +17,8 @@ import {
 } from "@mqb/sdk/unstable";
 import type { SchemaId } from "./client.ts";
 import { conversionErrors } from "./errors.ts";
-import { withoutIdHeader } from "./framing.ts";
-import { type Origin, TYPE_KEY } from "./origin.ts";
+import { readFrame, withoutIdHeader } from "./framing.ts";
+import { type DecodedType, type Origin, TYPE_KEY } from "./origin.ts";
 
 /** The offsets of a slab have 32 bits. */
 const MAX_BYTES = 2 ** 32 - 1;
@@ -32,7 +32,7 @@ export class ConvertedBatch {
   private readonly starts: Uint32Array;
   private readonly ends: Uint32Array;
   private readonly errors = new Map<number, MqbError>();
-  private readonly origins: (Origin | undefined)[];
+  private readonly types: (DecodedType | undefined)[];
   /** The metadata of the messages whose keys were decoded. */
   private readonly replacedMetadata = new Map<number, Metadata>();
   /** The last result of `metadata`. Messages often share their metadata, and then share the converted one too. */
@@ -44,23 +44,23 @@ export class ConvertedBatch {
     this.out = new GrowingBuffer(expectedBytes, pool);
     this.starts = new Uint32Array(input.length);
     this.ends = new Uint32Array(input.length);
-    this.origins = new Array(input.length);
+    this.types = new Array(input.length);
   }
 
   /**
    * Sets the payload of a message to what `write` appends, or rejects the message if that throws.
-   * @param write Returns the origin of a decoded payload.
+   * @param write Returns the type of a decoded payload.
    */
   convert(
     index: number,
     action: "decode" | "encode",
     id: SchemaId,
-    write: (index: number, out: GrowingBuffer) => Origin | undefined,
+    write: (index: number, out: GrowingBuffer) => DecodedType | undefined,
   ): void {
     const { out, errors } = this;
     const start = out.length;
     try {
-      this.origins[index] = write(index, out);
+      this.types[index] = write(index, out);
       if (out.length > MAX_BYTES) throw new Error("the converted batch exceeds 4 GiB");
 
       this.starts[index] = start;
@@ -90,7 +90,7 @@ export class ConvertedBatch {
     const from = this.replacedMetadata.get(index) ?? this.input.metadata(index);
     if (!this.isConverted(index) || this.replacedMetadata.has(index)) return from;
 
-    const type = this.origins[index]?.type;
+    const type = this.types[index]?.type;
     if (this.last?.from === from && this.last.type === type) return this.last.to;
 
     const message = withoutIdHeader(new Message(NO_BYTES, from, this.input.id(index)), "value");
@@ -116,7 +116,7 @@ export class ConvertedBatch {
     const metadata = (at: number): Metadata => this.metadata(kept ? kept[at]! : at);
     const rejected = Array.from(errors, ([index, error]): Rejection => ({ index, error }));
 
-    if (this.origins.some(Boolean)) setPayloadOrigins(bytes.buffer, this.originFinder());
+    if (this.types.some(Boolean)) setPayloadOrigins(bytes.buffer, this.originFinder());
     return {
       batch: slabBatch(slab, { ...fieldsFrom(input, kept), metadata }),
       origins: kept,
@@ -161,15 +161,19 @@ export class ConvertedBatch {
   }
 
   private originFinder(): OriginFinder {
-    const { starts, ends, origins } = this;
+    const { input, starts, ends, types } = this;
     let byEnd: Map<number, number> | undefined;
-    return (start, end) => {
+    return (start, end): Origin | undefined => {
       if (!byEnd) {
         byEnd = new Map();
         for (let index = 0; index < ends.length; index++) if (this.isConverted(index)) byEnd.set(ends[index]!, index);
       }
       const index = byEnd.get(end);
-      return index !== undefined && starts[index] === start ? origins[index] : undefined;
+      if (index === undefined || starts[index] !== start) return undefined;
+
+      const { id, fingerprint, type, avro } = types[index]!;
+      const body = (): Uint8Array => readFrame(input.payload(index), input.metadata(index), "value").body;
+      return { id, fingerprint, type, avro, body };
     };
   }
 }

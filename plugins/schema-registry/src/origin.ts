@@ -16,8 +16,12 @@ export interface Origin extends PayloadOrigin {
   /** Identifies the schema's content, because an id means another schema in another registry. */
   readonly fingerprint: string;
   readonly type: string | undefined;
-  readonly body: Uint8Array;
+  /** Returns the original bytes after the schema id. */
+  body(): Uint8Array;
 }
+
+/** The part of an origin that messages share. */
+export type DecodedType = Omit<Origin, "body">;
 
 export function originOf(payload: Uint8Array): Origin | undefined {
   return payloadOrigin(payload) as Origin | undefined;

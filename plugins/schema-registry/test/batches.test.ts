@@ -7,11 +7,11 @@ import type { SchemaRegistryConfig } from "../src/index.ts";
 import { output } from "../src/middleware.ts";
 import { NEVER } from "./support.ts";
 
-/** By id. */
+/** By id, which is also the subject. */
 const SCHEMAS = ["", '{"type":"record","name":"R","fields":[{"name":"a","type":"int"}]}', '"boolean"'];
 
 const registry = await httpStub(({ path }) => {
-  const id = Number(/\/ids\/(\d)/.exec(path)?.[1] ?? 1);
+  const id = Number(/\/(?:ids|subjects)\/(\d)/.exec(path)?.[1] ?? 1);
   return { json: { id, schema: SCHEMAS[id] } };
 });
 afterAll(() => registry[Symbol.asyncDispose]());
@@ -70,6 +70,18 @@ it("keeps the original bytes of payloads whose batches were joined", async () =>
   const { batch } = await convert({ schema_id: 1 }, joinBatches([await decode(), await decode()]));
 
   expect(Array.from(batch, hexOf)).toEqual([padded, padded]);
+});
+
+it("keeps the order of messages that are encoded with several schemas", async () => {
+  const subjects = ["1", "2", "1", "2", "2", "1"];
+  const payloads = ['{"a":1}', "true", "", "7", "false", '{"a":2}'];
+  const messages = payloads.map((payload, index) => new Message(payload, { subject: subjects[index]! }));
+
+  const { batch, failed } = await convert({ subject: "${metadata:subject}" }, batchOf(messages));
+
+  expect(failed).toEqual([3]);
+  expect(Array.from(batch, hexOf)).toEqual(["000000000102", "000000000201", "", "000000000200", "000000000104"]);
+  expect([...batch.unsafeSlab!.starts]).toEqual([0, 6, 12, 12, 18]);
 });
 
 it("gives a part of a decoded payload no schema", async () => {
