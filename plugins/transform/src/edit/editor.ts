@@ -49,6 +49,8 @@ const NONE: readonly never[] = [];
 /** Edits one message at a time: `edit` checks it and collects the changes, and `write` appends the result. */
 export class Editor {
   readonly setters: readonly Setter[];
+  /** The current payload, if no option changes it after `wrap` and `rename`. */
+  untouched: Uint8Array | undefined;
   private readonly settings: EditSettings;
   private readonly renamer: Renamer;
   private readonly epochs: readonly Epoch[];
@@ -63,8 +65,6 @@ export class Editor {
   private readonly hiderReadsEdits: boolean;
   private readonly editsFields: boolean;
   private readonly document = new JsonEditor();
-  /** The current payload, if it is not in `document` because nothing has to look into it. */
-  private untouched: Uint8Array | undefined;
   private isChange = false;
 
   constructor(settings: EditSettings, context: EditContext) {
@@ -159,20 +159,24 @@ export class Editor {
 
     applySetters(document, this.setters, ({ reads }) => (this.readsWrapped(reads) ? received : batch), index, skipped);
 
-    if (this.epochReadsEdits) this.applyEdits();
+    let isEdited = this.epochReadsEdits && this.applyEdits();
     for (const epoch of this.epochs) applyEpoch(document, epoch);
 
-    if (this.hiderReadsEdits) this.applyEdits();
+    if (this.hiderReadsEdits && this.applyEdits()) isEdited = true;
     const hidden: HiddenValue[] = [];
     this.hider.apply(document, hidden);
+
+    if (!isEdited && !document.hasEdits && !this.selector) this.untouched = batch.payload(index);
     return hidden;
   }
 
-  /** Makes the edits so far visible in the document's index. */
-  private applyEdits(): void {
-    if (!this.document.hasEdits) return;
+  /** Makes the edits so far visible in the document's index. Returns whether there were any. */
+  private applyEdits(): boolean {
+    if (!this.document.hasEdits) return false;
+
     const edited = this.document.toBuffer();
     readDocument(this.document, edited, 0, edited.length);
+    return true;
   }
 
   private editMetadata(batch: MessageBatch, received: MessageBatch, index: number): Edited["metadata"] {

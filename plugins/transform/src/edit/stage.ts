@@ -1,8 +1,8 @@
 /** Applies `edit` to a batch, and to the metadata of its messages, which for a change event has parts of its row. */
 import { collectBytes, type JsonValue, writeJson } from "@mqb/json";
-import { batchOf, Message, type MiddlewareContext, type Stage } from "@mqb/sdk";
+import { batchOf, Message, type MessageBatch, type MiddlewareContext, type Stage, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { BatchEditor, ChangeStep, type RowStep } from "@mqb/sdk/unstable";
+import { BatchEditor, ChangeStep, payloadOrigin, type RowStep } from "@mqb/sdk/unstable";
 import { omittedFields, setUnchanged } from "../omitted.ts";
 import { type Copies, renameJsonNulls } from "../renames.ts";
 import { fieldChanges } from "./describe.ts";
@@ -52,28 +52,44 @@ export function editStage(settings: EditSettings, context: MiddlewareContext<unk
     return hider?.mayHaveCopies(result.metadata, hidden) ? hider.apply(result, hidden) : result;
   }
 
+  /** Returns the new message, or undefined if only the payload changes, which `editor` then holds. */
+  function editMessage(batch: MessageBatch, index: number): Message | undefined {
+    const metadata = batch.metadata(index);
+    if (ChangeStep.isEvent(metadata)) return editEvent(ChangeStep.complete(batch.at(index)));
+
+    const edited = editor.edit(batch, index);
+    if (edited.metadata.length === 0 && !hider?.mayHaveCopies(metadata, edited.hidden)) return undefined;
+    return withMetadata(batch.at(index).with({ payload: payloadOf(editor) }), edited);
+  }
+
   const batchEditor = new BatchEditor();
   return {
-    process: (batch) =>
-      batchEditor.run(batch, (index, _bytes, _start, _end, out) => {
-        const metadata = batch.metadata(index);
-        let message: Message | undefined;
-        if (ChangeStep.isEvent(metadata)) message = editEvent(ChangeStep.complete(batch.at(index)));
-        else {
-          const edited = editor.edit(batch, index);
-          if (edited.metadata.length > 0 || hider?.mayHaveCopies(metadata, edited.hidden))
-            message = withMetadata(batch.at(index).with({ payload: payloadOf(editor) }), edited);
-        }
-
-        if (message) out.put(message.payload);
+    process(batch) {
+      const decoded = new Map<number, Uint8Array>();
+      const result = batchEditor.run(batch, (index, _bytes, _start, _end, out) => {
+        const message = editMessage(batch, index);
+        const payload = message ? message.payload : editor.untouched;
+        if (payload) out.put(payload);
         else editor.write(out);
+
+        if (payload && payloadOrigin(payload)) decoded.set(index, payload);
         return message;
-      }),
+      });
+      return decoded.size === 0 ? result : withPayloads(result, decoded);
+    },
   };
 }
 
+/** Puts unchanged payloads back in place of their copies, which do not know the Avro or Protobuf that they were decoded from. */
+function withPayloads(result: StageResult, payloads: ReadonlyMap<number, Uint8Array>): StageResult {
+  const messages = Array.from(result.batch, (message, at) =>
+    message.with({ payload: payloads.get(result.origins?.[at] ?? at) ?? message.payload }),
+  );
+  return { ...result, batch: batchOf(messages) };
+}
+
 function payloadOf(editor: Editor): Uint8Array {
-  return collectBytes((out) => editor.write(out));
+  return editor.untouched ?? collectBytes((out) => editor.write(out));
 }
 
 function copiesOfField(settings: EditSettings): Copies {

@@ -1,6 +1,6 @@
 import expression from "@mqb/expression";
 import { batchOf, describeError, isMqbError, Message, type MessageBatch } from "@mqb/sdk";
-import { slabBatch } from "@mqb/sdk/unstable";
+import { avroSchemaOf, setPayloadOrigins, slabBatch } from "@mqb/sdk/unstable";
 import { CollectingPublisher, fakeContext, integer, pick, type Random, randomFrom, slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../../src/index.ts";
@@ -160,4 +160,17 @@ it("edit removes metadata that all messages of a batch share", async () => {
   const shared = new Map(Object.entries({ token: "secret", tenant: "a" }));
   await publisher.send(slabBatch(slab, undefined, shared), never);
   expect([...sink.messages[0]!.metadata]).toEqual([["tenant", "a"]]);
+});
+
+it.each([
+  [{ metadata: { tenant: "a" } }, ["schema", "schema"]],
+  [{ remove: "a" }, [undefined, "schema"]],
+  [{ keep: "b" }, [undefined, undefined]],
+])("after edit %j, only an unchanged payload has its origin", async (config, expected) => {
+  const { publisher, batches } = await open("edit", config);
+  const payloads = ['{"a":1}', '{"b":1}'].map((text) => new TextEncoder().encode(text));
+  for (const { buffer } of payloads) setPayloadOrigins(buffer, () => ({ avro: "schema" }));
+
+  await publisher.send(batchOf(payloads.map((payload) => new Message(payload))), never);
+  expect(Array.from(batches[0]!, ({ payload }) => avroSchemaOf(payload))).toEqual(expected);
 });
