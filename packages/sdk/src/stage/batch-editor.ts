@@ -6,7 +6,7 @@ import type { Rejection, StageResult } from "./types.ts";
 
 /**
  * Appends the new payload of the message at `index`, whose payload is `bytes[start, end)`. An error that it throws rejects the message.
- * @returns A message whose id and metadata the result gets, if they change.
+ * @returns A message whose id and metadata the result gets, if they change; or null, after writing nothing, to omit it.
  */
 export type PayloadWriter = (
   index: number,
@@ -14,7 +14,7 @@ export type PayloadWriter = (
   start: number,
   end: number,
   out: ByteSink,
-) => Message | undefined;
+) => Message | null | undefined;
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -52,7 +52,7 @@ export class BatchEditor {
           slab ? slab.ends[index]! : bytes.length,
           out,
         );
-        builder.keep(index, changed);
+        if (changed !== null) builder.keep(index, changed);
       } catch (error) {
         out.length = mark;
         rejected.push({ index, error });

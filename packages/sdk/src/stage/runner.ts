@@ -183,7 +183,12 @@ function isError(result: MessageResult): result is Error {
 }
 
 /** Gives a new message the position of its original, and its number if it is one of several parts. */
-function withOrigin(result: Message, original: Message, part: number | undefined, context: OpenContext): Message {
+export function withOrigin(
+  result: Message,
+  original: Message,
+  part: number | undefined,
+  context: OpenContext,
+): Message {
   const isNew = result !== original && result.id !== original.id;
   const message = isNew ? inheritOrigin(result, original, context.routeInput?.originKeys) : result;
   if (!context.positions || part === undefined) return message;
