@@ -19,9 +19,12 @@ interface Edit {
   value: Uint8Array | null | undefined;
   /** The members that it does not have yet. */
   added: Map<string, Edit> | undefined;
+  /** The node of a member that is written among the added ones instead of in its place. */
+  moved: number;
 }
 
-const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
+const [SPACE, COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x20, 0x2c, 0x7b, 0x7d];
+const NO_BYTES = Buffer.alloc(0);
 const NULL = Buffer.from("null");
 const MAX_CACHED_KEYS = 1024;
 const MAX_KEPT_SCRATCH = 1024 * 1024;
@@ -46,26 +49,40 @@ export class JsonEditor {
   private readonly editedNodes: number[] = [];
   private readonly keys = new Map<string, Buffer>();
   private scratch: GrowingBuffer | undefined;
+  private bytes: Uint8Array = NO_BYTES;
   private start = 0;
   private end = 0;
+  /** After `extend`: the offset at which the new members go. Otherwise -1. */
+  private insertion = -1;
   /** While writing: all bytes before this offset are written or omitted. */
   private copied = 0;
 
   /** Selects a document without edits, as `JsonIndex.read` does. */
   read(bytes: Uint8Array, start = 0, end: number = bytes.length, options?: ParseOptions): void {
-    this.reset(start, end);
+    this.reset(bytes, start, end);
     this.index.read(bytes, start, end, options);
   }
 
   /** Selects a document without edits, as `JsonIndex.locate` does. */
   locate(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
-    this.reset(start, end);
+    this.reset(bytes, start, end);
     this.index.locate(bytes, start, end);
+  }
+
+  /**
+   * Selects an object that is known to be valid, and to have none of the top-level keys that will be set. It is not scanned, so
+   * `set` is the only possible edit, and `index` does not show it.
+   * @param atBrace The new members go directly before the closing brace, instead of directly after the last member.
+   */
+  extend(bytes: Uint8Array, start: number, end: number, atBrace = false): void {
+    this.reset(bytes, start, end);
+    const brace = trimmedEnd(bytes, end) - 1;
+    this.insertion = atBrace ? brace : trimmedEnd(bytes, brace);
   }
 
   /** Forgets the document and its edits, so that their memory can be collected. */
   clear(): void {
-    this.reset(0, 0);
+    this.reset(NO_BYTES, 0, 0);
     this.index.clear();
   }
 
@@ -80,7 +97,7 @@ export class JsonEditor {
   set(path: JsonPath, value: Uint8Array | undefined): void {
     let node = ROOT_NODE;
     let depth = 0;
-    for (; depth < path.length; depth++) {
+    for (; depth < path.length && this.insertion < 0; depth++) {
       const child = this.index.child(node, path[depth]!);
       if (child === NO_NODE) break;
       node = child;
@@ -100,10 +117,27 @@ export class JsonEditor {
     this.editOf(node).value = value ?? null;
   }
 
+  /** Makes a member that exists or was set the last one so far of an object of `index`, and removes its duplicates. */
+  moveToEnd(object: number, key: string): void {
+    const added = (this.editOf(object).added ??= new Map());
+    const member = this.index.member(object, key);
+    const edit = member === NO_NODE ? added.get(key) : this.editOf(member);
+    if (!edit) return;
+
+    edit.moved = member;
+    added.delete(key);
+    added.set(key, edit);
+  }
+
   /** Appends the edited document. */
   write(out: ByteSink): void {
     this.copied = this.start;
-    if (this.hasEdits) this.writeValue(ROOT_NODE, this.editAt(ROOT_NODE)!, out);
+    const edit = this.editAt(ROOT_NODE);
+    if (edit && this.insertion < 0) this.writeValue(ROOT_NODE, edit, out);
+    else if (edit?.added) {
+      this.copyTo(this.insertion, out);
+      this.writeAdded(edit.added, this.bytes[trimmedEnd(this.bytes, this.insertion) - 1] === OPEN_OBJECT, out);
+    }
     this.copyTo(this.end, out);
   }
 
@@ -116,11 +150,13 @@ export class JsonEditor {
     return Buffer.from(scratch.written());
   }
 
-  private reset(start: number, end: number): void {
+  private reset(bytes: Uint8Array, start: number, end: number): void {
     const { edits, editedNodes } = this;
     while (editedNodes.length > 0) edits[editedNodes.pop()! / RECORD_SIZE] = undefined;
+    this.bytes = bytes;
     this.start = start;
     this.end = end;
+    this.insertion = -1;
   }
 
   private editAt(node: number): Edit | undefined {
@@ -135,7 +171,7 @@ export class JsonEditor {
 
     if (node !== ROOT_NODE) this.editOf(this.index.parent(node));
     this.editedNodes.push(node);
-    return (this.edits[node / RECORD_SIZE] = { value: undefined, added: undefined });
+    return (this.edits[node / RECORD_SIZE] = createEdit());
   }
 
   private writeValue(node: number, edit: Edit, out: ByteSink): void {
@@ -169,7 +205,7 @@ export class JsonEditor {
     for (let member = first; member !== NO_NODE; member = index.next(member)) {
       const edit = this.editAt(member);
       const lastEdit = hasDuplicates ? this.editAt(index.member(object, index.key(member))) : edit;
-      if (lastEdit?.value === null) {
+      if (lastEdit && (lastEdit.value === null || lastEdit.moved !== NO_NODE)) {
         this.copyTo(previousEnd, out);
         this.copied = index.end(member);
       } else {
@@ -188,12 +224,22 @@ export class JsonEditor {
 
   private writeAdded(added: Map<string, Edit>, isFirst: boolean, out: ByteSink): void {
     for (const [key, edit] of added) {
-      if (!hasValue(edit)) continue;
+      const isMoved = edit.moved !== NO_NODE;
+      if (isMoved ? edit.value === null : !hasValue(edit)) continue;
       if (!isFirst) out.byte(COMMA);
       isFirst = false;
       out.put(this.encodedKey(key));
-      this.writeNew(edit, out);
+      if (isMoved) this.writeMoved(edit, out);
+      else this.writeNew(edit, out);
     }
+  }
+
+  private writeMoved(edit: Edit, out: ByteSink): void {
+    const { index, copied } = this;
+    this.copied = index.start(edit.moved);
+    this.writeValue(edit.moved, edit, out);
+    this.copyTo(index.end(edit.moved), out);
+    this.copied = copied;
   }
 
   private writeNew({ value, added }: Edit, out: ByteSink): void {
@@ -215,14 +261,24 @@ export class JsonEditor {
   }
 
   private copyTo(at: number, out: ByteSink): void {
-    if (at > this.copied) out.copy(this.index.bytes, this.copied, at);
+    if (at > this.copied) out.copy(this.bytes, this.copied, at);
     this.copied = at;
   }
 }
 
+/** Returns the offset after the last byte before `end` that is not whitespace. */
+function trimmedEnd(json: Uint8Array, end: number): number {
+  while (json[end - 1]! <= SPACE) end--;
+  return end;
+}
+
+function createEdit(): Edit {
+  return { value: undefined, added: undefined, moved: NO_NODE };
+}
+
 function addedMember(parent: Edit, key: string): Edit {
   const added = (parent.added ??= new Map());
-  const edit = added.get(key) ?? { value: undefined, added: undefined };
+  const edit = added.get(key) ?? createEdit();
   added.set(key, edit);
   return edit;
 }
