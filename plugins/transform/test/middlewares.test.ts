@@ -314,6 +314,14 @@ describe("split", () => {
     });
   });
 
+  it("writes no part of a rejected message, and passes a tombstone unchanged", async () => {
+    const tombstone = new Message("", { tenant: "t" });
+    const { sent, texts } = await send("split", { max_parts: 3 }, ["[1,2,3]", "[4,5,6,7]", tombstone, "[]", "[8]"]);
+    expect(texts).toEqual(["1", "2", "3", "", "8"]);
+    expect(sent.map(({ metadata }) => metadata.get("mqb.split.count"))).toEqual(["3", "3", "3", undefined, "1"]);
+    expect([sent[3]!.id, sent[3]!.metadata]).toEqual([tombstone.id, tombstone.metadata]);
+  });
+
   it("accepts a message only if all parts are accepted", async () => {
     const { outcomes } = await send("split", {}, ['[1,"fail",2]', "[3,4]"]);
     expect(outcomes.map(({ type }) => type)).toEqual(["failed", "accepted"]);
