@@ -1,22 +1,19 @@
 import { type BatchFields, compileBatchFields, type FieldPath, formatPath, type JsonPath } from "@mqb/json";
 import { describeError, kindOf, type MessageBatch, type StageResult } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
-import { isNotAttempted } from "@mqb/sdk/unstable";
+import { BatchEditor, isNotAttempted, type PayloadWriter } from "@mqb/sdk/unstable";
 import type { Gate, LookupClient } from "./client.ts";
 import type { LookupSettings } from "./config.ts";
-import { EnrichedBatch } from "./enriched.ts";
 import { errors } from "./errors.ts";
+import { Outcomes } from "./outcomes.ts";
 import { isFailure, NULL, type ResultOrFailure } from "./result.ts";
-import { type LocatedTargets, TargetFields } from "./target-fields.ts";
+import { Targets } from "./targets.ts";
 
 export interface Lookup {
   /** An empty path is the whole payload. */
   readonly into: JsonPath;
   readonly client: LookupClient;
 }
-
-/** Limits the preallocation after a batch of tiny messages with large results. */
-const MAX_GROWTH = 8;
 
 export type Policies = Pick<LookupSettings, "on_missing" | "on_error"> & {
   /** The top-level payload fields that requests contain. */
@@ -28,23 +25,22 @@ export class Enricher {
   private readonly lookups: readonly Lookup[];
   private readonly policies: Policies;
   /** Undefined if the result replaces the payload. */
-  private readonly targets: TargetFields | undefined;
+  private readonly targets: Targets | undefined;
   /** All fields to locate in payloads. */
   private readonly fields: BatchFields;
   /** The index of each lookup's first key field in `fields`. */
   private readonly keyOffset: readonly number[];
   private readonly names: readonly string[];
-  /** The ratio of output to input bytes in the last batch. */
-  private growth = 1.2;
+  private readonly editor = new BatchEditor();
 
   constructor(lookups: readonly Lookup[], policies: Policies) {
     this.lookups = lookups;
     this.policies = policies;
     const paths = lookups.map(({ into }) => into);
     const replaces = paths.some((path) => path.length === 0);
-    this.targets = replaces ? undefined : new TargetFields(paths);
+    this.targets = replaces ? undefined : new Targets(paths);
     this.names = replaces ? [] : paths.map(formatPath);
-    const fields: FieldPath[] = [...(this.targets?.paths ?? [])];
+    const fields: FieldPath[] = [...(this.targets?.fields ?? [])];
     this.keyOffset = lookups.map(({ client }) => {
       const from = fields.length;
       fields.push(...client.keyPaths);
@@ -55,67 +51,90 @@ export class Enricher {
 
   /** Never rejects. When `signal` aborts, pending requests fail. */
   async run(batch: MessageBatch, signal: AbortSignal, mayStart?: Gate): Promise<StageResult> {
-    const enriched = new EnrichedBatch(batch, this.names, this.growth);
+    const outcomes = new Outcomes(batch, this.names);
     const found = this.fields.fork();
     if (found.width > 0) found.begin(batch);
-    const targets = this.targets?.of(found);
-    const writable = writableIndexes(batch, targets, (index, error) => this.fail(enriched, index, error));
-    const positions = this.withCompleteRows(batch, writable, enriched);
+    const writable = this.writableIndexes(batch, found, outcomes);
+    const positions = this.withCompleteRows(batch, writable, outcomes);
     const lookupBatch = { batch, positions, found, mayStart };
     const results = await Promise.all(
       this.lookups.map(({ client }, at) => client.query({ ...lookupBatch, keyOffset: this.keyOffset[at]! }, signal)),
     );
+
     const messageResults = new Array<ResultOrFailure>(this.lookups.length);
-    for (let i = 0; i < positions.length; i++) {
-      for (let at = 0; at < messageResults.length; at++) messageResults[at] = results[at]![i]!;
-      this.settle(batch, positions[i]!, messageResults, targets, enriched);
+    const values = new Array<Uint8Array | undefined>(this.lookups.length);
+    let next = 0;
+    const write: PayloadWriter = (index, bytes, start, end, out) => {
+      if (positions[next] !== index) return null;
+      for (let at = 0; at < messageResults.length; at++) messageResults[at] = results[at]![next]!;
+      next++;
+      if (!this.settle(index, messageResults, values, outcomes)) return null;
+
+      if (this.targets) this.targets.write(found, index, values, out);
+      else if (values[0]) out.put(values[0]);
+      else out.copy(bytes, start, end);
+      return undefined;
+    };
+
+    const written = this.editor.run(batch, write, (index) => outcomes.metadata(index));
+    this.targets?.clear();
+    for (const { index, error } of written.rejected ?? []) this.fail(outcomes, index, error);
+    return { ...written, rejected: outcomes.rejections() };
+  }
+
+  /** Returns the indexes of the messages that can hold the results. No request is sent for the others. */
+  private writableIndexes({ length }: MessageBatch, found: BatchFields, outcomes: Outcomes): Uint32Array {
+    const positions = new Uint32Array(length);
+    let count = 0;
+    for (let index = 0; index < length; index++) {
+      const error = this.targets?.validate(found, index);
+      if (error) this.fail(outcomes, index, error);
+      else positions[count++] = index;
     }
-    if (batch.byteLength > 0) this.growth = Math.min(MAX_GROWTH, (1.05 * enriched.out.length) / batch.byteLength);
-    return enriched.finish();
+    return positions.subarray(0, count);
   }
 
   /** Fails the updates that omit a field of the request, because the result for a null would overwrite the right one. */
-  private withCompleteRows(batch: MessageBatch, positions: Uint32Array, enriched: EnrichedBatch): Uint32Array {
+  private withCompleteRows(batch: MessageBatch, positions: Uint32Array, outcomes: Outcomes): Uint32Array {
     const { requestFields = [] } = this.policies;
     if (requestFields.length === 0) return positions;
 
     return positions.filter((index) => {
       const omitted = batch.metadata(index).get(CHANGE_METADATA.unchanged);
       const field = omitted && requestFields.find((name) => omitted.includes(JSON.stringify(name)));
-      if (field) enriched.fail(index, errors.OMITTED({ field }, { onError: "fail" }), "fail");
+      if (field) outcomes.fail(index, errors.OMITTED({ field }, { onError: "fail" }), "fail");
       return !field;
     });
   }
 
+  /** Applies the policies to the results of one message. If it continues, fills `values` and returns true. */
   private settle(
-    batch: MessageBatch,
     index: number,
     results: readonly ResultOrFailure[],
-    targets: LocatedTargets | undefined,
-    enriched: EnrichedBatch,
-  ): void {
+    values: (Uint8Array | undefined)[],
+    outcomes: Outcomes,
+  ): boolean {
     const { on_missing } = this.policies;
     const failed = results.some(isFailure);
     const skipped = failed && results.filter(isFailure).find((failure) => isNotAttempted(failure.error));
     if (skipped) {
-      enriched.fail(index, skipped.error);
-      return;
+      outcomes.fail(index, skipped.error);
+      return false;
     }
 
     const error = failed ? mostSevere(results) : undefined;
     const action = failed ? this.actionFor(error) : undefined;
     const missing = results.findIndex((result) => !isFailure(result) && !result.found);
-    if (action === "reject") enriched.fail(index, error);
+    if (action === "reject") outcomes.fail(index, error);
     else if (action !== "fail" && missing >= 0 && on_missing === "fail") {
-      enriched.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
-    } else if (action === "fail" || action === "drop") this.fail(enriched, index, error);
+      outcomes.fail(index, errors.MISSING({ into: formatPath(this.lookups[missing]!.into) }));
+    } else if (action === "fail" || action === "drop") this.fail(outcomes, index, error);
     else if (missing < 0 || on_missing !== "drop") {
-      const values = results.map((result) => this.valueOf(result, action === "write_null"));
-      if (targets) targets.write(index, values, enriched.out);
-      else enriched.out.put(values[0] ?? batch.payload(index));
-      const found = results.map((result) => !isFailure(result) && result.found);
-      enriched.keep(index, found, failed ? describeError(error) : undefined);
+      for (let at = 0; at < results.length; at++) values[at] = this.valueOf(results[at]!, action === "write_null");
+      outcomes.keep(index, results, failed ? describeError(error) : undefined);
+      return true;
     }
+    return false;
   }
 
   /** Returns the JSON to write, or undefined to omit the field. */
@@ -125,10 +144,10 @@ export class Enricher {
   }
 
   /** Fails an invalid message according to `on_error`. */
-  private fail(enriched: EnrichedBatch, index: number, cause: unknown): void {
+  private fail(outcomes: Outcomes, index: number, cause: unknown): void {
     const onError = this.policies.on_error;
-    if (onError === "fail") enriched.fail(index, errors.FAILED({}, { cause, onError, subject: "the lookup" }), onError);
-    else enriched.fail(index, cause, onError === "drop" ? onError : undefined);
+    if (onError === "fail") outcomes.fail(index, errors.FAILED({}, { cause, onError, subject: "the lookup" }), onError);
+    else outcomes.fail(index, cause, onError === "drop" ? onError : undefined);
   }
 
   /** Returns the value of `on_error` that applies to a message. `error` is the most severe of its failures. */
@@ -140,22 +159,6 @@ export class Enricher {
     // An outage would fail any message, so `drop` and `fail` do not apply to it.
     return kind === "permanent" ? (on_error ?? "reject") : "reject";
   }
-}
-
-/** Returns the indexes of the messages that can hold the results. No request is sent for the others. */
-function writableIndexes(
-  batch: MessageBatch,
-  targets: LocatedTargets | undefined,
-  fail: (index: number, error: unknown) => void,
-): Uint32Array {
-  const positions = new Uint32Array(batch.length);
-  let count = 0;
-  for (let index = 0; index < batch.length; index++) {
-    const error = targets?.validate(index);
-    if (error) fail(index, error);
-    else positions[count++] = index;
-  }
-  return positions.subarray(0, count);
 }
 
 const SEVERITY = ["config", "permanent"] as const;

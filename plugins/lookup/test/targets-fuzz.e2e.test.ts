@@ -3,7 +3,7 @@ import { compileBatchFields, type JsonPath, spliceFields } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import { randomFrom, slabOf } from "@mqb/testkit";
 import { expect, it } from "vitest";
-import { TargetFields } from "../src/target-fields.ts";
+import { Targets } from "../src/targets.ts";
 
 const KEYS = ["a", "b", "c", "__proto__", 'q"', "ä"];
 const WHITESPACE = ["", "", "", " ", "\n\t"];
@@ -46,23 +46,22 @@ it("responses are written as by a slow per-document reference", () => {
     const into = inOrder(paths());
     const payloads = Array.from({ length: 10 }, object);
     const list = payloads.map((payload) => new Message(payload));
-    const targets = new TargetFields(into);
-    const fields = compileBatchFields(targets.paths);
+    const targets = new Targets(into);
+    const fields = compileBatchFields(targets.fields);
     fields.begin(round % 2 ? batchOf(list) : slabOf(list));
-    const found = targets.of(fields);
     const got: string[] = [];
     const expected: string[] = [];
     for (const [index, payload] of payloads.entries()) {
       expected.push(isWritable(payload, into) ? payload : `not writable: ${payload}`);
-      got.push(found.validate(index) ? `not writable: ${payload}` : payload);
-      if (found.validate(index)) {
+      got.push(targets.validate(fields, index) ? `not writable: ${payload}` : payload);
+      if (targets.validate(fields, index)) {
         rejected++;
         continue;
       }
       const values = into.map(() => (next() < 0.2 ? undefined : Buffer.from(pick(["null", '{"new":[1.50]}', '"t"']))));
       const out = new GrowingBuffer();
       out.put(Buffer.from("before"));
-      found.write(index, values, out);
+      targets.write(fields, index, values, out);
       const edits = into.flatMap((path, i) => (values[i] ? [{ path, value: values[i] }] : []));
       got.push(out.written().toString());
       expected.push(`before${spliceFields(Buffer.from(payload), 0, Buffer.byteLength(payload), edits).toString()}`);

@@ -1,39 +1,35 @@
-import type { MessageBatch, Metadata, Rejection, StageResult } from "@mqb/sdk";
-import { BatchBuilder, GrowingBuffer, type OnError } from "@mqb/sdk/unstable";
+import type { MessageBatch, Metadata, Rejection } from "@mqb/sdk";
+import type { OnError } from "@mqb/sdk/unstable";
+import { isFailure, type ResultOrFailure } from "./result.ts";
 
 const FOUND = "lookup.found";
 const ERROR = "lookup.error";
 
-/** Builds the output batch in order, without creating message objects. */
-export class EnrichedBatch {
+/** Records what becomes of each message of a batch, and derives its metadata from that. */
+export class Outcomes {
   private readonly input: MessageBatch;
   private readonly names: readonly string[];
   private readonly width: number;
   /** Indexed by message and lookup. */
   private readonly found: Uint8Array;
-  /** The concatenated output payloads. */
-  readonly out: GrowingBuffer;
-  private readonly builder: BatchBuilder;
   private readonly failed: Rejection[] = [];
   private reasons: Map<number, string> | undefined;
 
-  /** `names` are the target fields; empty if the result replaces the payload. `growth` is the expected size ratio. */
-  constructor(input: MessageBatch, names: readonly string[], growth: number) {
+  /** `names` are the target fields; empty if the result replaces the payload. */
+  constructor(input: MessageBatch, names: readonly string[]) {
     const { length } = input;
     this.input = input;
     this.names = names.map((name) => `lookup.${name}.found`);
     this.width = Math.max(1, names.length);
     this.found = new Uint8Array(length * this.width);
-    this.out = new GrowingBuffer(Math.ceil(input.byteLength * growth) + length);
-    this.builder = new BatchBuilder(input, this.out);
   }
 
-  /**
-   * Keeps the payload just written to `out`. `found` has one flag per lookup; `reason` describes a tolerated failure.
-   */
-  keep(index: number, found: readonly boolean[], reason?: string): void {
-    this.builder.keep(index);
-    for (let i = 0; i < found.length; i++) this.found[index * this.width + i] = found[i] ? 1 : 0;
+  /** @param reason Describes a tolerated failure. */
+  keep(index: number, results: readonly ResultOrFailure[], reason?: string): void {
+    for (let i = 0; i < results.length; i++) {
+      const result = results[i]!;
+      this.found[index * this.width + i] = !isFailure(result) && result.found ? 1 : 0;
+    }
     if (reason !== undefined) (this.reasons ??= new Map()).set(index, reason);
   }
 
@@ -41,12 +37,11 @@ export class EnrichedBatch {
     this.failed.push({ index, error, onError });
   }
 
-  finish(): StageResult {
-    const rejected = this.failed.sort((a, b) => a.index - b.index);
-    return { ...this.builder.finish(this.out.written(), (index) => this.metadata(index)), rejected };
+  rejections(): Rejection[] {
+    return this.failed.sort((a, b) => a.index - b.index);
   }
 
-  private metadata(index: number): Metadata {
+  metadata(index: number): Metadata {
     const { names, width } = this;
     const metadata = new Map(this.input.metadata(index));
     let all = true;
