@@ -169,6 +169,7 @@ class AggregateInput implements Stage {
       origins: aggregated.kept,
       rejected: requeues ? undefined : rejectionsOf(aggregated, this.onError),
       counted: requeues,
+      unsafeRelease: aggregated.release,
       onCommitPart: async (dispositions) => {
         try {
           await stored;
@@ -271,6 +272,7 @@ function sendingStage(counter: Counter, context: OpenContext): Stage {
         batch: aggregated.batch,
         origins: aggregated.kept,
         rejected: rejectionsOf(aggregated),
+        unsafeRelease: aggregated.release,
         async onSent(outcomes, sending) {
           try {
             if (stored) await orAborted(stored, sending);
