@@ -144,8 +144,11 @@ export class FieldReader {
         return undefined;
       case FieldKind.string:
         return this.#fields.string(slot);
-      case FieldKind.number:
-        return keyNumber(this.#fields.literal(slot));
+      case FieldKind.number: {
+        // Formatting a short integer is cheaper than decoding its text.
+        const value = this.#fields.plainNumber(slot);
+        return Number.isInteger(value) ? String(value) : keyNumber(this.#fields.literal(slot));
+      }
       default: {
         const value = this.#parse(slot);
         return isLimitError(value) ? undefined : writeJson(value).toString();

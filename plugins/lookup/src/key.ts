@@ -59,6 +59,10 @@ function fieldOf(found: BatchFields, index: number, field: number): string | und
       // Different invalid bytes would decode to the same string.
       return found.isBinary(field) ? undefined : `"${found.string(field)}`;
     case FieldKind.number: {
+      // Formatting a short integer is cheaper than decoding its text.
+      const value = found.plainNumber(field);
+      if (Number.isInteger(value)) return String(value);
+
       const text = found.literal(field);
       return SMALL_INTEGER.test(text) ? text : new JsonNumber(text).canonical();
     }
