@@ -9,6 +9,7 @@ import { invalidConfig } from "./errors.ts";
 export type Key = (reader: FieldReader) => string | undefined;
 
 const MESSAGE_SOURCES = ["payload", "metadata", "id", "body"];
+const MAX_RECENT_KEYS = 8192;
 
 /** Compiles the key of an entry. Throws `config` errors for a malformed template or path. */
 export function compileKey(key: string | readonly string[], paths: Paths, clock: Clock): Key {
@@ -40,6 +41,8 @@ export function compileKey(key: string | readonly string[], paths: Paths, clock:
 /** Encodes the values as JSON, so that different lists have different keys. */
 function listKey(fields: readonly string[], paths: Paths): Key {
   const slots = fields.map((path) => paths.slot(parsePath(path)));
+  if (slots.length === 1) return singleFieldKey(slots[0]!);
+
   return (reader) => {
     let key = "[";
     for (let i = 0; i < slots.length; i++) {
@@ -48,6 +51,23 @@ function listKey(fields: readonly string[], paths: Paths): Key {
       key += i === 0 ? text : `,${text}`;
     }
     return `${key}]`;
+  };
+}
+
+/** Reuses recent keys. A new string for each message would have to be hashed, and stays in memory as long as its batch. */
+function singleFieldKey(slot: number): Key {
+  const recent = new Map<string, string>();
+  return (reader) => {
+    const text = reader.keyJson(slot);
+    if (text === undefined) return undefined;
+
+    const known = recent.get(text);
+    if (known !== undefined) return known;
+
+    const key = `[${text}]`;
+    if (recent.size === MAX_RECENT_KEYS) recent.clear();
+    if (text.length <= MAX_LENGTH) recent.set(text, key);
+    return key;
   };
 }
 
