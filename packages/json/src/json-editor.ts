@@ -18,7 +18,11 @@ interface Edit {
   /** The new value, or null to remove it. */
   value: Uint8Array | null | undefined;
   /** The members that it does not have yet. */
-  added: Map<string, Edit> | undefined;
+  added: Edit[] | undefined;
+  /** An index of `added`, once it is long. For a few members, creating it costs more than searching them. */
+  addedByKey: Map<string, Edit> | undefined;
+  /** Its key, if it is among the added members of its parent. */
+  key: string;
   /** The node of a member that is written among the added ones instead of in its place. */
   moved: number;
 }
@@ -26,6 +30,7 @@ interface Edit {
 const [SPACE, COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x20, 0x2c, 0x7b, 0x7d];
 const NO_BYTES = Buffer.alloc(0);
 const NULL = Buffer.from("null");
+const MAX_SEARCHED_MEMBERS = 16;
 const MAX_CACHED_KEYS = 1024;
 const MAX_KEPT_SCRATCH = 1024 * 1024;
 
@@ -107,7 +112,7 @@ export class JsonEditor {
     for (; depth < path.length; depth++) {
       const step = path[depth]!;
       if (typeof step === "number") return;
-      edit = addedMember(edit, step);
+      edit = findAdded(edit, step) ?? add(edit, step, createEdit());
     }
     edit.value = value ?? null;
   }
@@ -119,14 +124,15 @@ export class JsonEditor {
 
   /** Makes a member that exists or was set the last one so far of an object of `index`, and removes its duplicates. */
   moveToEnd(object: number, key: string): void {
-    const added = (this.editOf(object).added ??= new Map());
+    const parent = this.editOf(object);
     const member = this.index.member(object, key);
-    const edit = member === NO_NODE ? added.get(key) : this.editOf(member);
+    const earlier = findAdded(parent, key);
+    const edit = member === NO_NODE ? earlier : this.editOf(member);
     if (!edit) return;
 
+    if (earlier) parent.added!.splice(parent.added!.indexOf(earlier), 1);
     edit.moved = member;
-    added.delete(key);
-    added.set(key, edit);
+    add(parent, key, edit);
   }
 
   /** Appends the edited document. */
@@ -222,13 +228,13 @@ export class JsonEditor {
     this.writeAdded(added, isEmpty, out);
   }
 
-  private writeAdded(added: Map<string, Edit>, isFirst: boolean, out: ByteSink): void {
-    for (const [key, edit] of added) {
+  private writeAdded(added: readonly Edit[], isFirst: boolean, out: ByteSink): void {
+    for (const edit of added) {
       const isMoved = edit.moved !== NO_NODE;
       if (isMoved ? edit.value === null : !hasValue(edit)) continue;
       if (!isFirst) out.byte(COMMA);
       isFirst = false;
-      out.put(this.encodedKey(key));
+      out.put(this.encodedKey(edit.key));
       if (isMoved) this.writeMoved(edit, out);
       else this.writeNew(edit, out);
     }
@@ -273,19 +279,28 @@ function trimmedEnd(json: Uint8Array, end: number): number {
 }
 
 function createEdit(): Edit {
-  return { value: undefined, added: undefined, moved: NO_NODE };
+  return { value: undefined, added: undefined, addedByKey: undefined, key: "", moved: NO_NODE };
 }
 
-function addedMember(parent: Edit, key: string): Edit {
-  const added = (parent.added ??= new Map());
-  const edit = added.get(key) ?? createEdit();
-  added.set(key, edit);
-  return edit;
+function findAdded({ added, addedByKey }: Edit, key: string): Edit | undefined {
+  return addedByKey ? addedByKey.get(key) : added?.find((edit) => edit.key === key);
+}
+
+/** Appends a member to the added ones of `parent`, and returns it. */
+function add(parent: Edit, key: string, member: Edit): Edit {
+  member.key = key;
+  if (parent.added) parent.added.push(member);
+  else parent.added = [member];
+
+  if (parent.addedByKey) parent.addedByKey.set(key, member);
+  else if (parent.added.length > MAX_SEARCHED_MEMBERS)
+    parent.addedByKey = new Map(parent.added.map((edit) => [edit.key, edit]));
+  return member;
 }
 
 /** Whether an edit makes a value by itself. One that only removes fields does not. */
 function hasValue({ value, added }: Edit): boolean {
-  return value === undefined ? added !== undefined && added.values().some(hasValue) : value !== null;
+  return value === undefined ? (added?.some(hasValue) ?? false) : value !== null;
 }
 
 const splicer = new JsonEditor();

@@ -44,3 +44,14 @@ test("moves a member without an edit, and neither a missing nor a removed one", 
   for (const key of ["a", "b", "x"]) editor.moveToEnd(ROOT_NODE, key);
   expect(editor.toBuffer().toString()).toBe('{"c":3,"a":[ 1.0 ]}');
 });
+
+test("finds an added member again among many", () => {
+  const keys = Array.from({ length: 40 }, (_, number) => `k${number}`);
+  const editor = new JsonEditor();
+  editor.locate(Buffer.from("{}"));
+  for (const child of ["a", "b"]) for (const key of keys) editor.set([key, child], ONE);
+  editor.moveToEnd(ROOT_NODE, "k0");
+
+  const expected = [...keys.slice(1), "k0"].map((key) => `"${key}":{"a":1,"b":1}`);
+  expect(editor.toBuffer().toString()).toBe(`{${expected.join(",")}}`);
+});
