@@ -6,7 +6,7 @@ import type { PreparedInsert } from "../src/contract/statements.ts";
 import type { ColumnInfo } from "../src/contract/table.ts";
 import { ColumnRows, type ColumnSetup } from "../src/sink/rows/column-rows.ts";
 import type { FieldTypes } from "../src/sink/values/convert.ts";
-import { dependsOnOtherRows } from "../src/sink/rows/groups.ts";
+import { columnsThatRelateRows } from "../src/sink/rows/groups.ts";
 import { Warnings } from "../src/sink/warnings.ts";
 
 const verifySchema = async () => {};
@@ -39,6 +39,7 @@ function rowsOf(
     prepare,
     target: "t",
     isOrdered: () => false,
+    isOptional: () => true,
     warnings: new Warnings(recordingLogger(), "t"),
     ...setup,
   });
@@ -106,8 +107,24 @@ describe("rows of JSON objects", () => {
     expect(failed.size).toBe(0);
   });
 
-  it("share a statement when they have the same fields, in one batch and the next", async () => {
+  it("share a statement for all their fields", async () => {
     const { rows, prepared } = rowsOf();
+    const texts = ['{"b":2,"id":1}', '{"id":3,"a":4}', '{"id":5}'];
+    const { groups } = await rows.build(batchOf(texts.map((text) => new Message(text))), verifySchema);
+    expect(groups).toMatchObject([
+      {
+        rows: [
+          ["1", null, "2"],
+          ["3", "4", null],
+          ["5", null, null],
+        ],
+      },
+    ]);
+    expect(prepared).toEqual(["id,a,b"]);
+  });
+
+  it("get a statement for each set of the columns that cannot be optional, in one batch and the next", async () => {
+    const { rows, prepared } = rowsOf([], { isOptional: () => false });
     const texts = ['{"id":1,"a":2}', '{"id":3,"b":4}', '{"id":5,"a":6}'];
     for (let round = 0; round < 2; round++) {
       const { groups } = await rows.build(batchOf(texts.map((text) => new Message(text))), verifySchema);
@@ -147,6 +164,7 @@ describe("whether an upsert by id depends on the rows of other keys", () => {
     ["an expression is unique", { uniqueKeys: [["id"], [""]] }, true],
     ["the table has a trigger", { hasIndependentRows: false }, true],
   ])("if %s", (_, properties, expected) => {
-    expect(dependsOnOtherRows({ ...table, ...properties }, ["id"], columns.slice(0, 2))).toBe(expected);
+    const relating = columnsThatRelateRows({ ...table, ...properties }, ["id"]);
+    expect(columns.slice(0, 2).some((column) => relating.has(column))).toBe(expected);
   });
 });

@@ -65,7 +65,7 @@ describe("the members of an object", () => {
     expect(read(text)).toBeUndefined();
   });
 
-  it("share one shape if their names are the same", () => {
+  it("share one shape with the previous object if their names are the same", () => {
     const members = new Members();
     const shapes = ['{"a":1,"b":2}', '{"a":3,"b":4}', '{"b":1,"a":2}', '{"a":5,"b":6}'].map((text) => {
       members.read(Buffer.from(text), 0, text.length);
@@ -73,6 +73,6 @@ describe("the members of an object", () => {
     });
     expect(shapes[1]).toBe(shapes[0]);
     expect(shapes[2]).not.toBe(shapes[0]);
-    expect(shapes[3]).toBe(shapes[0]);
+    expect(shapes[3]).toEqual(shapes[0]);
   });
 });

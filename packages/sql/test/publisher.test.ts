@@ -30,6 +30,7 @@ function sink(...errors: (Error | undefined)[]) {
   const rows = new ColumnRows({
     ...table,
     isOrdered: () => false,
+    isOptional: () => true,
     prepare: async () => insert,
     target: "t",
     warnings: new Warnings(recordingLogger(), "t"),

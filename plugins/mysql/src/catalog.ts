@@ -11,6 +11,7 @@ const JSON_CHECK = /^json_valid\((?:`((?:[^`]|``)+)`|"((?:[^"]|"")+)"|([^\s()]+)
 
 export interface MysqlColumn extends ColumnInfo {
   readonly base: string;
+  readonly isAutoIncrement?: boolean;
 }
 
 export interface MysqlTable extends TableInfo {
@@ -28,6 +29,7 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
     throw error;
   }
   const jsons = session.isMariaDb ? await jsonColumns(session, name) : new Set();
+  const names = new Set(described.rows.map(([column]) => String(column).toLowerCase()));
   const columns = described.rows.map((row): MysqlColumn => {
     const [column = "", type = "", collation = "", nullable, , , extra = ""] = row.map(String);
     const declared = /^[a-z0-9_]+/i.exec(type)![0].toLowerCase();
@@ -41,12 +43,29 @@ export async function describe(session: Session, name: TableName): Promise<Mysql
       portableType: /^(?:json|uuid|inet[46])$/.test(base) ? undefined : type,
       notNull: nullable === "NO",
       defaultSql: row[5] === null ? undefined : "DEFAULT",
+      optionalIn: optionalIn(row, names),
+      isAutoIncrement: /\bauto_increment\b/i.test(extra),
       coercion: coercionOf(base, type, session.isMariaDb),
       ignoresCase: collation.endsWith("_ci"),
       generated: /\bgenerated\b/i.test(extra) && !/default_generated/i.test(extra),
     };
   });
   return { sql, ...(await propertiesOf(session, name)), columns, ...(await keysOf(session, sql)) };
+}
+
+/**
+ * See `ColumnInfo.optionalIn`.
+ * @param row A row of SHOW FULL COLUMNS.
+ * @param names The table's columns, in lower case.
+ */
+function optionalIn(row: readonly unknown[], names: ReadonlySet<string>): ColumnInfo["optionalIn"] {
+  const [, type = "", , nullable, , initial = "", extra = ""] = row.map((value) => String(value ?? "").toLowerCase());
+  // DEFAULT is an error for such a column, even if a trigger would fill it.
+  if (nullable === "no" && row[5] === null && !extra.includes("auto_increment")) return undefined;
+  // A default that reads another column depends on the order of the statement's columns.
+  if (/[`"]/.test(initial) || initial.split(/[^\p{L}\d_$]+/u).some((word) => names.has(word))) return undefined;
+  // Assigning a column its own value disables ON UPDATE, and IF may turn bits into digits.
+  return extra.includes("on update") || type.startsWith("bit") ? "inserts" : "upserts";
 }
 
 export async function exists(session: Session, name: TableName): Promise<boolean> {

@@ -72,8 +72,22 @@ const HAS_INDEPENDENT_ROWS = `NOT relhasrules
   AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND (confrelid = c.oid OR contype = 'x'))
   AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indpred IS NOT NULL)`;
 
+/**
+ * See `ColumnInfo.optionalIn`. The defaults of a view or foreign table are not all in the catalog, and a rule would
+ * repeat their expressions. A trigger for UPDATE OF also fires if a column is assigned its own value.
+ */
+const OPTIONAL_IN = `CASE WHEN relkind NOT IN ('r', 'p') OR relhasrules THEN NULL
+  WHEN EXISTS (SELECT FROM pg_trigger WHERE tgattr <> '' AND (
+    tgrelid = c.oid OR (c.relkind = 'p' AND c.oid IN (SELECT pg_partition_ancestors(tgrelid))))) THEN 'inserts'
+  ELSE 'upserts' END`;
+
+/** The identity columns whose sequence the user may not call. Their own default needs no privilege. */
+const PRIVATE_IDENTITIES = `to_json(ARRAY(
+  SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attidentity <> '' AND NOT attisdropped
+    AND has_sequence_privilege(pg_get_serial_sequence(c.oid::regclass::text, attname), 'USAGE') IS NOT TRUE))`;
+
 /** The server rejects ON CONFLICT even if the rule is disabled. */
-const FEATURES = namedTable(`${KEYS},
+const FEATURES = namedTable(`${KEYS}, ${OPTIONAL_IN}, ${PRIVATE_IDENTITIES},
   EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
@@ -88,7 +102,7 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const [row] = await preparedRows(client, FEATURES, candidates);
   if (!row) return undefined;
 
-  const [isExact, keyList, ...flags] = row;
+  const [isExact, keyList, optionalIn, identityList, ...flags] = row;
   const sql = candidates[isExact === "t" ? 0 : 1];
   const [
     hasForeignKeys = false,
@@ -101,7 +115,12 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const uniqueKeys = keys.map(([, names]) => names);
   const primaryKey = keys.find(([isPrimary]) => isPrimary)?.[1] ?? [];
   const ownRows = isInherited ? `ONLY ${sql}` : undefined;
-  const columns = await tableColumns(client, sql);
+  const privateIdentities = JSON.parse(identityList!) as string[];
+  const columns = (await tableColumns(client, sql)).map((column): ColumnInfo => {
+    if (optionalIn == null || privateIdentities.includes(column.name)) return column;
+    // An upsert must reject another value for GENERATED ALWAYS, and cannot assign the stored one.
+    return { ...column, optionalIn: optionalIn === "upserts" && !column.identity ? "upserts" : "inserts" };
+  });
   return {
     sql,
     hasForeignKeys,

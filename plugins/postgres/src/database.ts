@@ -21,6 +21,7 @@ import { copyInto, prepareColumns, prepareTemplate } from "./sink/insert.ts";
 import { keyedTable } from "./sink/keyed-table.ts";
 import { startLoad } from "./sink/load.ts";
 import { prepareLookup } from "./sink/lookup.ts";
+import { readDefaults } from "./sink/optional-columns.ts";
 import { schemaVersions } from "./sink/schema-versions.ts";
 import { traitsOf } from "./sink/traits.ts";
 import { openOutbox } from "./source/outbox.ts";
@@ -96,8 +97,12 @@ export function postgresDatabase(pool: Connections): SqlDatabase {
       },
     }),
     async prepareInsert(plan, signal) {
-      if (plan.kind === "columns") return prepareColumns(pool, plan);
-      return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
+      if (plan.kind === "template")
+        return prepareTemplate(pool, plan, plan.copy && (await existing(plan.copy.table, signal)), signal);
+      if (!plan.optional) return prepareColumns(pool, plan);
+
+      const optional = plan.columns.slice(-plan.optional.count);
+      return prepareColumns(pool, plan, await pool.use((client) => readDefaults(client, plan.table, optional), signal));
     },
     copyLines: (table, columns, lines, signal) =>
       pool.use((client) => copyIn(client, copyInto(table, columns), lines), signal),

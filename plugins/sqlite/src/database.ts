@@ -72,7 +72,8 @@ export function sqliteDatabase(session: Access, reserve: SqlDatabase["reserve"])
         session.transaction(() => changeType(session, table, column, type, from)),
     }),
     async prepareInsert(plan) {
-      const insert = prepareInsert(session, plan);
+      const current = plan.kind === "columns" && plan.optional ? await describe(plan.optional.table) : undefined;
+      const insert = prepareInsert(session, plan, current?.columns);
       if (plan.kind === "template") await validateStatement(session, plan.whole, "insert_query");
       return insert;
     },
@@ -123,16 +124,19 @@ function describeTable(session: Access, table: TableName): TableInfo | undefined
     .prepare('SELECT name, type, hidden, pk, "notnull", dflt_value FROM pragma_table_xinfo(?, ?) ORDER BY cid')
     .all(table.table, schema ?? "main") as [string, string, bigint, bigint, bigint, string | null][];
   if (rows.length === 0) return undefined;
+  const optionalIn = hasColumnTrigger(session, table) ? "inserts" : "upserts";
   const columns = rows
     .filter(([, , hidden]) => hidden !== 1n)
     .map(
-      ([name, type, hidden, , notNull, initial]): ColumnInfo => ({
+      ([name, type, hidden, pk, notNull, initial]): ColumnInfo => ({
         name,
         type,
         neutral: neutralType(type),
         portableType: /^[\w ]+(?:\([\d, ]+\))?$/.test(type) ? type : undefined,
         notNull: notNull === 1n,
         defaultSql: initial === null ? undefined : defaultExpression(initial),
+        // A rowid ignores its default.
+        optionalIn: pk > 0n && initial !== null ? undefined : optionalIn,
         generated: hidden === 2n || hidden === 3n,
         coercion: coercionOf(type),
       }),
@@ -167,6 +171,12 @@ function relatesRows(session: Access, { schema = "main", table }: TableName): bo
     UNION ALL SELECT 1 FROM pragma_foreign_key_list(?, ?) WHERE "table" = ? COLLATE NOCASE
     UNION ALL SELECT 1 FROM pragma_index_list(?, ?) WHERE "unique" = 1 AND partial = 1`;
   return session.prepare(query).all(table, table, schema, table, table, schema).length > 0;
+}
+
+/** Whether a table may have a trigger for UPDATE OF, which also fires if a column is assigned its own value. */
+function hasColumnTrigger(session: Access, { schema = "main", table }: TableName): boolean {
+  const query = `SELECT sql FROM ${quoteIdentifier(schema)}.sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE`;
+  return (session.prepare(query).all(table) as [string][]).some(([sql]) => /\bof\b/i.test(sql));
 }
 
 function coercionOf(type: string): Coercion | undefined {

@@ -29,12 +29,24 @@ export type InsertPlan =
       /** The quoted name. */
       readonly table: string;
       readonly columns: readonly ColumnInfo[];
+      readonly optional?: OptionalColumns | undefined;
       /** The columns of a unique index, for an upsert. */
       readonly key: readonly string[];
       /** Instead of an upsert, omit a row that conflicts in `key` or, without one, in any unique index. */
       readonly skipsDuplicates?: boolean;
       readonly copy: boolean;
     };
+
+/**
+ * The last columns of a plan, which a row may lack. Such a row is written as by a statement without the column: a new
+ * row gets the default, and a stored row keeps its value. The statement serves one batch. It may reject rows that are
+ * valid, because the caller then writes each without the columns that it lacks.
+ */
+export interface OptionalColumns {
+  readonly count: number;
+  /** The table, to look up its current defaults. */
+  readonly table: TableName;
+}
 
 /** A value as the driver binds it. */
 export type Bound = unknown;
@@ -53,6 +65,13 @@ export interface PreparedInsert {
   readonly signature?: string;
   /** By parameter index. */
   readonly encoders: readonly Encoder[];
+  /**
+   * Parameter 0 precedes those of the columns. It is a string with a digit for each optional column: 1 if the row lacks
+   * the column, and otherwise 0.
+   */
+  readonly takesFlags?: boolean;
+  /** By index in the plan's columns, what is bound for a column that a row lacks. Default: null. */
+  readonly absentValues?: readonly Bound[];
   /** How the type of each parameter changes its value, if the server reports the types. */
   readonly coercions?: readonly (Coercion | undefined)[];
   /** Encodes a plain string, such as metadata. Throws like an encoder. */

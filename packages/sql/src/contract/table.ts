@@ -51,6 +51,11 @@ export interface ColumnInfo {
   readonly notNull?: boolean;
   /** What an UPDATE assigns to restore the column's default. Absent if it has none. */
   readonly defaultSql?: string | undefined;
+  /**
+   * The statements in which the driver can leave the column out of single rows: only inserts, or upserts as well. In
+   * others, rows with and without the column get separate statements. See `OptionalColumns`.
+   */
+  readonly optionalIn?: "inserts" | "upserts" | undefined;
   /** Cannot be written. */
   readonly generated: boolean;
   /** PostgreSQL's GENERATED ALWAYS AS IDENTITY: a value can be inserted but not updated. */

@@ -1,6 +1,5 @@
 import { onlyInserts } from "@mqb/sdk/commands";
 import { isOneTimeCopy } from "@mqb/sdk/tables";
-import type { PreparedInsert } from "../contract/statements.ts";
 import type { ColumnInfo, TableInfo } from "../contract/table.ts";
 import { errors, invalidConfig } from "../errors.ts";
 import { keyNames } from "../options/config.ts";
@@ -16,9 +15,10 @@ import { keyTokens } from "./idempotence.ts";
 import { lookupWriter } from "./lookup.ts";
 import { storedPositionsOf, writesColumns } from "./mode.ts";
 import { allowsCopyPipe, CopyPipe } from "./pipe.ts";
+import type { Prepare } from "./rows/batch-statement.ts";
 import { ColumnMap } from "./rows/column-map.ts";
 import { ColumnRows } from "./rows/column-rows.ts";
-import { dependsOnOtherRows } from "./rows/groups.ts";
+import { columnsThatRelateRows } from "./rows/groups.ts";
 import { payloadRows } from "./rows/rows.ts";
 import { templateRows, TokenValues } from "./rows/token-values.ts";
 import type { Loaded } from "./schema-cache.ts";
@@ -128,15 +128,20 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
     config.bulk_copy ??
     (sink.dialect.hasCopy === true && key.length === 0 && !skipsDuplicates && sink.schemaState.isCreated === true);
   const upsertKey = onlyInserts(context) && !skipsDuplicates ? [] : key;
-  const prepare = (used: readonly ColumnInfo[]): Promise<PreparedInsert> =>
-    database.prepareInsert({ kind: "columns", table: sql, columns: used, key: upsertKey, skipsDuplicates, copy });
+  const plan = { kind: "columns", table: sql, key: upsertKey, skipsDuplicates, copy } as const;
+  const prepare: Prepare = (used, count) =>
+    database.prepareInsert({ ...plan, columns: used, optional: count > 0 ? { count, table: sink.table } : undefined });
   const conversions = conversionsOf(config, sink.dialect);
   const setup = { columns, key, extra, warnings, types, conversions, jsonStrings: config.json_strings ?? undefined };
   // Inserts keep their order if a failure stops the route, or if the first of two duplicates must win. Upserts can be
   // repeated after a stop, so they keep their order only if the table relates the rows of different keys.
-  const isOrdered = (used: readonly ColumnInfo[]): boolean =>
-    key.length === 0 ? context.stopsAtFailure === true || skipsDuplicates : dependsOnOtherRows(info, key, used);
-  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered }));
+  const relating = columnsThatRelateRows(info, key);
+  const isOrdered = (column: ColumnInfo): boolean =>
+    key.length === 0 ? context.stopsAtFailure === true || skipsDuplicates : relating.has(column);
+  const updatesRows = upsertKey.length > 0 && !skipsDuplicates;
+  const isOptional = ({ optionalIn }: ColumnInfo): boolean =>
+    optionalIn === "upserts" || (optionalIn === "inserts" && !updatesRows);
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered, isOptional }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
   if (sink.mode !== "apply") {
     if (!mayPipe) return writeRows;

@@ -6,6 +6,7 @@ import {
   type TableInfo,
   withPlaceholders,
 } from "@mqb/sql/unstable";
+import type { MysqlColumn } from "../catalog.ts";
 import { isStatementError } from "../client/classify.ts";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
@@ -17,8 +18,15 @@ import { checkSize, interpolate, type Repeated, statementsOf } from "./statement
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
+type StatementPlan = Omit<ColumnsPlan, "kind" | "copy">;
 /** What a statement does to a row that exists. An insert that arrives late can only repeat a row, so it commits by itself. */
 type Effect = "inserts" | "skips" | "overwrites";
+
+/**
+ * ON DUPLICATE KEY UPDATE sees only the proposed row, so each row's flags reach it through this variable. The server
+ * writes each row of an INSERT before it evaluates the next.
+ */
+const FLAGS = "@mqb_absent";
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => textLiteral(text),
@@ -65,13 +73,18 @@ export function prepareColumns(pool: Connections, plan: ColumnsPlan, keys: Table
     const assignments = key.length > 0 ? updates([], key, keys.length > 1) : updates([], [columns[0]!.name], false);
     statement = { ...statement, tail: ` ON DUPLICATE KEY UPDATE ${assignments}` };
   }
-  return multiRowInsert(
-    pool,
-    statement,
-    columns.map(columnEncoder),
-    columns.map(kindOf),
-    effectOf(skipsDuplicates, key.length > 0),
-  );
+
+  const takesFlags = needsFlags(plan);
+  const encoders = [...(takesFlags ? [tokenEncoder] : []), ...columns.map(columnEncoder)];
+  const kinds = [...(takesFlags ? (["token"] as const) : []), ...columns.map(kindOf)];
+  // With NO_AUTO_VALUE_ON_ZERO, DEFAULT would store 0.
+  const absentValues = columns.map((column) => ((column as MysqlColumn).isAutoIncrement ? null : "DEFAULT"));
+  const insert = multiRowInsert(pool, statement, encoders, kinds, effectOf(skipsDuplicates, key.length > 0));
+  return { ...insert, takesFlags, absentValues };
+}
+
+function needsFlags({ key, optional, skipsDuplicates }: StatementPlan): boolean {
+  return optional !== undefined && key.length > 0 && !skipsDuplicates;
 }
 
 function effectOf(skipsDuplicates: boolean | undefined, mayOverwrite: boolean): Effect {
@@ -79,31 +92,40 @@ function effectOf(skipsDuplicates: boolean | undefined, mayOverwrite: boolean): 
   return mayOverwrite ? "overwrites" : "inserts";
 }
 
-export function columnStatement(
-  { table, columns, key }: Pick<ColumnsPlan, "table" | "columns" | "key">,
-  keys: TableInfo["uniqueKeys"],
-): Repeated {
+export function columnStatement(plan: StatementPlan, keys: TableInfo["uniqueKeys"]): Repeated {
+  const { table, columns, key, optional } = plan;
   const names = columns.map(({ name }) => quoteName(name));
+  // The first column is never optional in an upsert, so its expression can set the flags.
+  const [offset, first] = needsFlags(plan)
+    ? [1, [`(IF(LENGTH(${FLAGS}:=_binary`, 0, "),", 1, ",NULL)"]]
+    : [0, ["(", 0]];
   return {
     head: `INSERT INTO ${table} (${names.join(", ")}) VALUES `,
-    row: columns.flatMap((_, i): (string | number)[] => [i === 0 ? "(" : ",", i]).concat(")"),
-    tail: key.length === 0 ? "" : ` ON DUPLICATE KEY UPDATE ${updates(columns, key, keys.length > 1)}`,
+    row: [...first, ...columns.slice(1).flatMap((_, i) => [",", offset + i + 1]), ")"],
+    tail: key.length === 0 ? "" : ` ON DUPLICATE KEY UPDATE ${updates(columns, key, keys.length > 1, optional?.count)}`,
   };
 }
 
 /**
  * Updates only the supplied columns. The server updates the row that matches any unique key, so a row with a different
  * `key` is rejected instead of overwritten.
+ *
+ * @param optional The number of columns, at the end, that keep their values if their flags are set.
  */
-function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuarded: boolean): string {
+function updates(columns: ColumnsPlan["columns"], key: readonly string[], isGuarded: boolean, optional = 0): string {
   const keyAssignments = key.map((name) => {
     const column = quoteName(name);
     const same = `${column} <=> VALUES(${column})`;
     return isGuarded ? `${column} = IF(${same}, ${column}, ${RAISE_KEY_CONFLICT})` : `${column} = ${column}`;
   });
-  const others = columns
-    .filter(({ name }) => !key.includes(name))
-    .map(({ name }) => `${quoteName(name)} = VALUES(${quoteName(name)})`);
+  const others = columns.flatMap(({ name }, index) => {
+    if (key.includes(name)) return [];
+
+    const column = quoteName(name);
+    const flag = index - (columns.length - optional) + 1;
+    if (flag < 1) return `${column} = VALUES(${column})`;
+    return `${column} = IF(ASCII(SUBSTRING(${FLAGS}, ${flag}, 1)) & 1, ${column}, VALUES(${column}))`;
+  });
   return [...(isGuarded || others.length === 0 ? keyAssignments : []), ...others].join(", ");
 }
 

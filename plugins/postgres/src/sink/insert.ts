@@ -25,6 +25,7 @@ import {
   tokenEncoder,
   withoutQuotes,
 } from "../convert.ts";
+import { type Defaults, HAS_OPTIONAL_VALUE, passFlags, updateOfPresent, valueOrDefault } from "./optional-columns.ts";
 import { columnArrays, RecordRows, TextRows, type TextStatement } from "./text-rows.ts";
 import { unnested } from "./unnest.ts";
 
@@ -35,8 +36,16 @@ type Lender = Pick<Connections, "use" | "overwrite">;
 type Values = Pick<TextStatement, "encoders" | "conversions">;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
+const FLAGS: PgType = { sql: "pg_catalog.varbit", base: "pg_catalog.varbit" };
+/** The alias of the target table in an upsert. */
+const STORED = "mqb_stored";
 /** Fewer payloads do not justify the extra round trip of a COPY. */
 const MIN_COPY_ROWS = 32;
+
+/** Each batch may have another set of optional columns. */
+const MAX_NAMED_STATEMENTS = 32;
+
+const namedStatements = new WeakMap<Lender, Set<string>>();
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => checked(text, "a value"),
@@ -88,21 +97,26 @@ export async function prepareTemplate(
   };
 }
 
-export function prepareColumns(pool: Lender, plan: ColumnsPlan): PreparedInsert {
-  const { table, columns, key, copy, skipsDuplicates } = plan;
-  const types = columns.map(typeOf);
-  const encoders = columns.map((column, i) => columnEncoder(types[i]!, column.name));
+/** @param defaults Those of the plan's optional columns. */
+export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaults = new Map()): PreparedInsert {
+  const { table, columns, key, copy, skipsDuplicates, optional } = plan;
+  const updatesRows = key.length > 0 && !skipsDuplicates;
+  // In a new row, an absent column without a default is just NULL.
+  const takesFlags = optional !== undefined && (updatesRows || defaults.size > 0);
   const names = columns.map((column) => column.name);
+  const parameters = takesFlags ? ["", ...names] : names;
+  const types = [...(takesFlags ? [FLAGS] : []), ...columns.map(typeOf)];
+  const encoders = types.map((type, i) => columnEncoder(type, parameters[i]!));
   const values = { encoders, conversions: types.map(conversionOf) };
-  if (copy) return copyInsert(pool, copyInto(table, names), values);
-  const { from, names: expressions } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
-  const elements = expressions.map((value, i) => (isInterval(types[i]!) ? intervalOf(value, table, names[i]!) : value));
-  const action = skipsDuplicates ? "DO NOTHING" : updateOf(table, columns, key);
-  const tail = key.length > 0 ? ` ON CONFLICT (${list(key)}) ${action}` : "";
-  const into = `INSERT INTO ${table} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
-  const sql = `${into} ${elements.join(", ")} FROM ${from}${tail || (skipsDuplicates ? " ON CONFLICT DO NOTHING" : "")}`;
-  const write = writerOf(pool, key.length > 0 && !skipsDuplicates);
-  const statement = arrayStatement(write, sql, values, names, skipsDuplicates);
+  if (copy && !takesFlags) return copyInsert(pool, copyInto(table, names), values);
+
+  const into = `INSERT INTO ${table} AS ${STORED} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
+  const tail = conflictClause(plan);
+  const sql = `${into} ${selection(plan, types, defaults, takesFlags && updatesRows)}${tail}`;
+  const write = writerOf(pool, updatesRows);
+  const isNamed = !optional || claimName(pool, sql);
+  const statement = arrayStatement(write, sql, values, parameters, skipsDuplicates, isNamed);
+  if (optional) return { ...textInsert(statement), takesFlags };
   if (skipsDuplicates) return textInsert(statement);
   const insert = explainIdentityConflict(textInsert(statement), columns, key);
   // The server parses arrays of scalars faster than records.
@@ -114,6 +128,37 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan): PreparedInsert 
   const runRecords = (json: Buffer, signal: AbortSignal) =>
     write(async (client) => void (await raw(client, whole, [json], name)), signal);
   return { ...insert, bulk: () => new RecordRows(statement, runRecords) };
+}
+
+/** Returns what follows SELECT. `types` has those of the columns, after that of the flags if the statement takes them. */
+function selection(plan: ColumnsPlan, types: readonly PgType[], defaults: Defaults, passesFlags: boolean): string {
+  const { table, columns, optional } = plan;
+  const { from, names } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
+  const flags = names[0]!;
+  const required = columns.length - (optional?.count ?? 0);
+
+  const values = names.slice(-columns.length).map((name, i) => {
+    const column = columns[i]!;
+    const value = isInterval(typeOf(column)) ? intervalOf(name, table, column.name) : name;
+    return valueOrDefault(value, column, defaults, flags, i - required);
+  });
+  return `${values.join(", ")} FROM ${from}${passesFlags ? passFlags(flags) : ""}`;
+}
+
+function conflictClause(plan: ColumnsPlan): string {
+  const { key, skipsDuplicates } = plan;
+  if (key.length === 0) return skipsDuplicates ? " ON CONFLICT DO NOTHING" : "";
+  return ` ON CONFLICT (${list(key)}) ${skipsDuplicates ? "DO NOTHING" : updateOf(plan)}`;
+}
+
+/** Whether a statement with optional columns may be prepared on the server, which keeps it while the connection lasts. */
+function claimName(pool: Lender, sql: string): boolean {
+  const names = namedStatements.get(pool) ?? new Set();
+  namedStatements.set(pool, names);
+
+  const name = statementName(sql);
+  if (names.size < MAX_NAMED_STATEMENTS) names.add(name);
+  return names.has(name);
 }
 
 /** An insert that arrives late can only repeat a row, so it commits by itself. */
@@ -154,8 +199,9 @@ function arrayStatement(
   values: Values,
   columns: readonly string[] = [],
   skipsDuplicates = false,
+  isNamed = true,
 ): TextStatement {
-  const name = statementName(sql);
+  const name = isNamed ? statementName(sql) : undefined;
   const nameColumn = (error: { where?: string; column?: string | undefined }): never => {
     error.column ??= columns[Number(/portal .*parameter \$(\d+)/.exec(error.where ?? "")?.[1]) - 1];
     throw error;
@@ -255,16 +301,25 @@ export function copyInto(table: string, columns: readonly string[]): string {
 }
 
 /** Updates the supplied columns. An identity column cannot be updated, so a different value fails the row. */
-function updateOf(table: string, columns: readonly ColumnInfo[], key: readonly string[]): string {
+function updateOf({ columns, key, optional }: ColumnsPlan): string {
   const assign = ({ name }: ColumnInfo): string => `${quoteIdentifier(name)} = EXCLUDED.${quoteIdentifier(name)}`;
-  const others = columns.filter(({ name }) => !key.includes(name));
-  const updatable = columns.filter(({ identity }) => !identity);
-  if (others.length === 0 || updatable.length === 0) return "DO NOTHING";
+  const required = columns.slice(0, columns.length - (optional?.count ?? 0));
+  const others = required.filter(({ name }) => !key.includes(name));
   const identities = others.filter(({ identity }) => identity);
-  if (identities.length === 0) return `DO UPDATE SET ${others.map(assign).join(", ")}`;
-  const same = identities.map((column) => `${table}.${assign(column)}`).join(" AND ");
-  // SQL has no RAISE; a scalar subquery with two rows fails only when it is evaluated.
-  return `DO UPDATE SET ${updatable.map(assign).join(", ")} WHERE CASE WHEN ${same} THEN true ELSE (VALUES (true), (true)) END`;
+  const updated = identities.length === 0 ? others : required.filter(({ identity }) => !identity);
+
+  const assignments = updated.map(assign);
+  if (optional) assignments.push(updateOfPresent(columns.slice(required.length), STORED));
+  if (assignments.length === 0) return "DO NOTHING";
+
+  // A row with nothing to update leaves the stored one alone, and fires no trigger.
+  const conditions = updated.length === 0 ? [HAS_OPTIONAL_VALUE] : [];
+  if (identities.length > 0) {
+    const same = identities.map((column) => `${STORED}.${assign(column)}`).join(" AND ");
+    // SQL has no RAISE; a scalar subquery with two rows fails only when it is evaluated.
+    conditions.push(`CASE WHEN ${same} THEN true ELSE (VALUES (true), (true)) END`);
+  }
+  return `DO UPDATE SET ${assignments.join(", ")}${conditions.length > 0 ? ` WHERE ${conditions.join(" AND ")}` : ""}`;
 }
 
 export function typeOf({ type, base }: ColumnInfo): PgType {

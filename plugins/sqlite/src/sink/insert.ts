@@ -1,5 +1,6 @@
 import {
   type Bound,
+  type ColumnInfo,
   type Duplicates,
   type Encoder,
   type InsertPlan,
@@ -15,10 +16,20 @@ import { FlatRows } from "./flat-rows.ts";
 /** The maximum number of values per statement. Larger statements are slower. */
 const MAX_VALUES = 256;
 
-/** Writes rows with several statements in one transaction. */
-export function prepareInsert(session: Access, plan: InsertPlan): PreparedInsert {
-  const { encoders, storesVerbatim, whole, repeated } =
-    plan.kind === "columns" ? columnStatement(plan) : templateStatement(plan);
+type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
+
+/**
+ * Writes rows with several statements in one transaction.
+ * @param current The table's columns as they are now, if the plan has optional ones.
+ */
+export function prepareInsert(session: Access, plan: InsertPlan, current?: readonly ColumnInfo[]): PreparedInsert {
+  const {
+    encoders,
+    storesVerbatim,
+    whole,
+    repeated,
+    takesFlags = false,
+  } = plan.kind === "columns" ? columnStatement(plan, current) : templateStatement(plan);
   const width = encoders.length;
   // A power of two divides the usual batch sizes evenly.
   const rowsPerStatement =
@@ -49,6 +60,7 @@ export function prepareInsert(session: Access, plan: InsertPlan): PreparedInsert
   };
   return {
     encoders,
+    takesFlags,
     text: (_value, text) => text,
     bytes: (_value, bytes) => bytes,
     ...(width > 0 && { bulk: () => new FlatRows({ encoders, storesVerbatim, run }) }),
@@ -72,6 +84,7 @@ interface InsertStatement {
   readonly storesVerbatim: readonly boolean[];
   readonly whole: StatementPieces;
   readonly repeated: Extract<InsertPlan, { readonly kind: "template" }>["repeated"];
+  readonly takesFlags?: boolean;
 }
 
 function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template" }>): InsertStatement {
@@ -79,28 +92,64 @@ function templateStatement(plan: Extract<InsertPlan, { readonly kind: "template"
   return { encoders, storesVerbatim: encoders.map(() => true), whole: plan.whole, repeated: plan.repeated };
 }
 
-export function columnStatement(plan: Extract<InsertPlan, { readonly kind: "columns" }>): InsertStatement {
-  const { table, columns, key } = plan;
+export function columnStatement(plan: ColumnsPlan, current: readonly ColumnInfo[] = []): InsertStatement {
+  const { table, columns, key, skipsDuplicates, optional } = plan;
   const names = columns.map(({ name }) => quoteIdentifier(name));
   const head = `INSERT INTO ${table} (${names.join(", ")}) VALUES `;
-  const row = columns.flatMap((_, i) => [i === 0 ? "(" : ", ", i]).concat(")");
   const target = key.length > 0 ? ` (${key.map(quoteIdentifier).join(", ")})` : "";
-  const action = updateOf(plan.skipsDuplicates ? [] : columns.map(({ name }) => name), key);
-  const tail = key.length > 0 || plan.skipsDuplicates ? ` ON CONFLICT${target} ${action}` : "";
+  const action = skipsDuplicates ? "DO NOTHING" : updateOf(plan);
+  const tail = key.length > 0 || skipsDuplicates ? ` ON CONFLICT${target} ${action}` : "";
+  const encoders = columns.map(columnEncoder);
+  const storesVerbatim = columns.map(storesStringsVerbatim);
+
+  const defaults = new Map(current.map(({ name, defaultSql }) => [name, defaultSql]));
+  const fallbacks = columns.map(({ name }, index) => (flagOf(plan, index) > 0 ? defaults.get(name) : undefined));
+  // In a new row, an absent column without a default is just NULL.
+  if (!optional || ((key.length === 0 || skipsDuplicates) && fallbacks.every((sql) => sql === undefined))) {
+    const row = columns.flatMap((_, i) => [i === 0 ? "(" : ", ", i]).concat(")");
+    return { encoders, storesVerbatim, whole: [head, ...row, tail], repeated: { head, row, tail } };
+  }
+
+  const row = fallbacks.flatMap((fallback, i) => {
+    const value = fallback === undefined ? [i + 1] : [`iif(${isAbsent(plan, i)}, ${fallback}, `, i + 1, ")"];
+    return [i === 0 ? "(" : ", ", ...value];
+  });
   return {
-    encoders: columns.map(columnEncoder),
-    storesVerbatim: columns.map(storesStringsVerbatim),
-    whole: [head, ...row, tail],
-    repeated: { head, row, tail },
+    encoders: [flagsEncoder, ...encoders],
+    storesVerbatim: [false, ...storesVerbatim],
+    // The WITH clause only makes the flags parameter 1. Numbering the others too would take quadratic time to bind.
+    whole: ["WITH mqb_flags AS (SELECT ", 0, `) ${head}`, ...row, `)${tail}`],
+    repeated: undefined,
+    takesFlags: true,
   };
 }
 
+/** Binds the flags as a blob, in which SQLite finds a position without scanning. */
+const flagsEncoder: Encoder = (_kind, bytes, start, end) => Buffer.from(bytes.subarray(start + 1, end - 1));
+
+/** The position of a column's flag, from 1. It is lower if the column is not optional. */
+function flagOf({ columns, optional }: ColumnsPlan, index: number): number {
+  return index - (columns.length - (optional?.count ?? 0)) + 1;
+}
+
+function isAbsent(plan: ColumnsPlan, index: number): string {
+  return `substr(?1, ${flagOf(plan, index)}, 1) = x'31'`;
+}
+
 /** Updates only the supplied columns. */
-function updateOf(names: readonly string[], key: readonly string[]): string {
-  const others = names.filter((name) => !key.includes(name)).map(quoteIdentifier);
-  return others.length === 0
-    ? "DO NOTHING"
-    : `DO UPDATE SET ${others.map((name) => `${name} = excluded.${name}`).join(", ")}`;
+function updateOf(plan: ColumnsPlan): string {
+  const assignments = plan.columns.flatMap((column, index) => {
+    if (plan.key.includes(column.name)) return [];
+
+    const name = quoteIdentifier(column.name);
+    if (flagOf(plan, index) < 1) return `${name} = excluded.${name}`;
+    return `${name} = iif(${isAbsent(plan, index)}, ${name}, excluded.${name})`;
+  });
+  if (assignments.length === 0) return "DO NOTHING";
+
+  // A row with nothing to update leaves the stored one alone, and fires no trigger.
+  const condition = assignments.length === plan.optional?.count ? " WHERE instr(?1, x'30')" : "";
+  return `DO UPDATE SET ${assignments.join(", ")}${condition}`;
 }
 
 interface Sql {

@@ -1,31 +1,34 @@
 import { errors as commonErrors, type MessageBatch } from "@mqb/sdk";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
-import type { Bound, PreparedInsert } from "../../contract/statements.ts";
+import type { PreparedInsert } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
+import { BatchStatement, type Prepare } from "./batch-statement.ts";
 import type { Mapping } from "./column-map.ts";
-import { Groups, type PendingGroup, type Statement, unambiguousKeys } from "./groups.ts";
+import { Groups, unambiguousKeys } from "./groups.ts";
+import type { ParsedRecord } from "./parsed-record.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
-import {
-  type BulkGroup,
-  EncodedRow,
-  encodeEach,
-  payloadAt,
-  type RowBuilder,
-  type RowGroup,
-  type Rows,
-  rowsFor,
-} from "./rows.ts";
+import { RowLayout } from "./row-layout.ts";
+import type { RowBuilder, Rows } from "./rows.ts";
 
 export interface ColumnSetup extends RecordSetup {
   /** Column names as the database spells them. */
   readonly key: readonly string[];
-  /** Prepares the statement for a set of columns. */
-  readonly prepare: (columns: readonly ColumnInfo[]) => Promise<PreparedInsert>;
+  readonly prepare: Prepare;
   /** The table's name, for messages. */
   readonly target: string;
-  /** Whether a row with these columns must keep its place among the rows of other keys. */
-  readonly isOrdered: (columns: readonly ColumnInfo[]) => boolean;
+  /** Whether a row that has this column must keep its place among the rows of other keys. */
+  readonly isOrdered: (column: ColumnInfo) => boolean;
+  /** Whether rows with and without this column can share a statement. */
+  readonly isOptional: (column: ColumnInfo) => boolean;
+}
+
+/** What the columns of a record demand of its group. */
+interface Placement {
+  readonly mapping: Mapping;
+  /** Lists the columns that cannot be optional. Records share a statement if they agree in it. */
+  readonly statement: string;
+  readonly isOrdered: boolean;
 }
 
 /** The maximum number of cached prepared statements. */
@@ -36,60 +39,89 @@ export class ColumnRows implements RowBuilder {
   private readonly setup: ColumnSetup;
   private readonly records: RecordReader;
   private readonly unambiguousKeys: RegExp;
-  private readonly encoded = new EncodedRow();
-  private readonly prepared = new Map<string, Statement>();
-  /** A faster lookup of the same statements. */
-  private statements = new WeakMap<Mapping, Statement>();
+  /** The results of `isOrdered` and `isOptional`, by ordinal. */
+  private readonly ordered: readonly boolean[];
+  private readonly optional: readonly boolean[];
+  private readonly prepared = new Map<string, PreparedInsert>();
+  private placement: Placement | undefined;
 
   constructor(setup: ColumnSetup) {
+    const { columns, key } = setup;
     this.setup = setup;
     this.records = new RecordReader(setup);
-    this.unambiguousKeys = unambiguousKeys(
-      setup.key.map((name) => setup.columns.find((column) => column.name === name)),
-    );
+    this.unambiguousKeys = unambiguousKeys(key.map((name) => columns.find((column) => column.name === name)));
+    this.ordered = columns.map(setup.isOrdered);
+    this.optional = columns.map(setup.isOptional);
   }
 
   async build(batch: MessageBatch, verifySchema: () => Promise<void>): Promise<Rows> {
     const isText = isSlabUtf8(batch.unsafeSlab);
     const failed = new Map<number, unknown>();
-    const groups = new Groups(this.unambiguousKeys);
+    const records = new Array<ParsedRecord | undefined>(batch.length);
+    const groups = new Groups<string, number>(this.unambiguousKeys);
     for (let i = 0; i < batch.length; i++) {
       try {
         let mapping = this.read(batch, i, isText);
-        let statement = this.cachedStatement(mapping);
-        if (!statement || !this.records.isVerified(mapping)) {
+        if (!this.records.isVerified(mapping)) {
           await this.records.verify(mapping, verifySchema);
-          statement ??= await this.prepare(mapping);
           // A concurrent batch may have used the reader.
           mapping = this.read(batch, i, isText);
         }
-        this.add(groups, statement, mapping, batch, i);
+
+        const { statement, isOrdered } = this.placementOf(mapping);
+        groups.add(i, statement, this.keyOf(mapping), isOrdered);
+        records[i] = this.records.record(mapping);
       } catch (error) {
         failed.set(i, error);
       }
     }
-    return { groups: groups.all.map((group) => this.finishGroup(group, batch)), failed };
+
+    const statements = new Map<string, BatchStatement>();
+    for (const [id, ofStatement] of Map.groupBy(groups.all, ({ statement }) => statement)) {
+      const positions = ofStatement.flatMap(({ rows }) => rows);
+      try {
+        statements.set(id, await this.statementFor(batch, records, positions));
+      } catch (error) {
+        for (const position of positions) failed.set(position, error);
+      }
+    }
+
+    const parts = groups.all.flatMap(({ statement, rows }) => statements.get(statement)?.rowsAt(rows) ?? []);
+    for (const part of parts) for (const [position, error] of part.failed) failed.set(position, error);
+    return { groups: parts.flatMap((part) => part.groups), failed };
   }
 
-  /** Adds the current record to its group. If it throws, no group has changed. */
-  private add(groups: Groups, statement: Statement, mapping: Mapping, batch: MessageBatch, index: number): void {
-    const { insert } = statement;
-    const row = insert.bulk ? undefined : this.row(insert, mapping);
-    const isVerbatim = mapping.isExact && this.records.isVerbatim;
-    const { positions, rows, writer } = groups.join(statement, isVerbatim, this.keyOf(mapping));
-    positions.push(index);
-    if (!writer) rows.push(row!);
-    else if (isVerbatim && writer.record) {
-      const { bytes, start, end } = payloadAt(batch, index);
-      writer.record(bytes, start, end);
-    } else this.records.write(writer, mapping);
+  private placementOf(mapping: Mapping): Placement {
+    if (this.placement?.mapping === mapping) return this.placement;
+
+    const fixed = mapping.ordinals.filter((ordinal) => !this.optional[ordinal]);
+    const isOrdered = mapping.ordinals.some((ordinal) => this.ordered[ordinal]);
+    return (this.placement = { mapping, statement: fixed.sort((a, b) => a - b).join(), isOrdered });
   }
 
-  private finishGroup({ insert, positions, rows, writer }: PendingGroup, batch: MessageBatch): RowGroup | BulkGroup {
-    if (!writer) return { insert, positions, rows };
-    const encode = (position: number): Bound[] => this.row(insert, this.read(batch, position, false));
-    return { writer, positions, asRows: () => rowsFor(insert, encodeEach(positions, encode)) };
+  private async statementFor(
+    batch: MessageBatch,
+    records: readonly (ParsedRecord | undefined)[],
+    positions: readonly number[],
+  ): Promise<BatchStatement> {
+    const layout = new RowLayout(
+      this.setup.columns,
+      positions.map((position) => records[position]!),
+    );
+    const insert = await this.prepare(layout.columns, layout.optional);
+    return new BatchStatement({ batch, records, layout, insert, prepare: this.prepare });
   }
+
+  /** A statement with optional columns may contain their defaults, which a migration can change, so it is not cached. */
+  private readonly prepare: Prepare = async (columns, optional) => {
+    if (optional > 0) return await this.setup.prepare(columns, optional);
+
+    const name = columns.map((column) => column.name).join("\u0000");
+    const insert = this.prepared.get(name) ?? (await this.setup.prepare(columns, 0));
+    if (this.prepared.size >= MAX_PREPARED) this.prepared.clear();
+    this.prepared.set(name, insert);
+    return insert;
+  };
 
   private read(batch: MessageBatch, index: number, isText: boolean): Mapping {
     const mapping = this.records.read(batch, index, isText);
@@ -102,30 +134,6 @@ export class ColumnRows implements RowBuilder {
     throw commonErrors.REJECTED({ target, reason: "no field of the payload has a column" }, { hint });
   }
 
-  private cachedStatement(mapping: Mapping): Statement | undefined {
-    let statement = this.statements.get(mapping);
-    if (statement) return statement;
-    statement = this.prepared.get(nameOf(mapping.columns));
-    if (statement) this.statements.set(mapping, statement);
-    return statement;
-  }
-
-  private async prepare({ columns }: Mapping): Promise<Statement> {
-    const statement = { insert: await this.setup.prepare(columns), isOrdered: this.setup.isOrdered(columns) };
-    if (this.prepared.size >= MAX_PREPARED) {
-      this.prepared.clear();
-      this.statements = new WeakMap();
-    }
-    this.prepared.set(nameOf(columns), statement);
-    return statement;
-  }
-
-  private row({ encoders }: PreparedInsert, mapping: Mapping): Bound[] {
-    const row = this.encoded.begin(encoders);
-    this.records.write(this.encoded, mapping);
-    return row;
-  }
-
   /** The current record's key as a string, or `undefined` for a sink without a key. Throws if a key value is missing. */
   private keyOf(mapping: Mapping): string | undefined {
     let text: string | undefined;
@@ -136,8 +144,4 @@ export class ColumnRows implements RowBuilder {
     }
     return text;
   }
-}
-
-function nameOf(columns: readonly ColumnInfo[]): string {
-  return columns.map(({ name }) => name).join("\u0000");
 }

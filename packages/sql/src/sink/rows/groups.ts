@@ -1,21 +1,9 @@
-import type { Bound, BulkWriter, PreparedInsert } from "../../contract/statements.ts";
 import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 
-/** The insert or upsert for one set of columns. */
-export interface Statement {
-  readonly insert: PreparedInsert;
-  /** Its rows neither overtake nor are overtaken by any other row. */
-  readonly isOrdered: boolean;
-}
-
-/** The rows of one execution of a statement, in `writer` if the insert has one, and otherwise in `rows`. */
-export interface PendingGroup {
-  readonly insert: PreparedInsert;
-  readonly positions: number[];
-  readonly rows: Bound[][];
-  readonly writer: BulkWriter | undefined;
-  /** Whether the first record needed no renaming or conversion. */
-  readonly isVerbatim: boolean;
+/** The rows of one execution of a statement. */
+export interface Group<Statement, Row> {
+  readonly statement: Statement;
+  readonly rows: Row[];
 }
 
 /**
@@ -25,9 +13,9 @@ export interface PendingGroup {
  * its key: the keys `1 2 1 3 2 1` become `1 2 3`, `1 2` and `1`. No version is left out, because only the database
  * knows whether it is valid.
  */
-export class Groups {
+export class Groups<Statement, Row> {
   /** In the order of writing. */
-  readonly all: PendingGroup[] = [];
+  readonly all: Group<Statement, Row>[] = [];
   private readonly unambiguousKeys: RegExp;
   /** By normalized key, the index of the first group that its next version may join. */
   private readonly nextGroups = new Map<string, number>();
@@ -39,30 +27,28 @@ export class Groups {
   }
 
   /**
-   * Returns the group for the next row.
+   * Adds the next row to a group of its statement.
    * @param key The JSON values of the row's key, separated by commas, or `undefined` for a sink without a key.
+   * @param isOrdered The row neither overtakes nor is overtaken by any other row.
    */
-  join({ insert, isOrdered }: Statement, isVerbatim: boolean, key: string | undefined): PendingGroup {
+  add(row: Row, statement: Statement, key: string | undefined, isOrdered: boolean): void {
     const { all, nextGroups } = this;
     const normalized = key?.toLowerCase().replaceAll('"', "");
     // An ambiguous key may be equal to any other, as `1.0` is to `1`.
     const keepsPlace = isOrdered || (key !== undefined && !this.unambiguousKeys.test(key));
 
-    // Rows without a key keep their order among the rows with the same columns.
+    // Rows without a key keep their order among the rows of the same statement.
     const earliest =
-      normalized === undefined ? all.findLastIndex((group) => group.insert === insert) : nextGroups.get(normalized);
+      normalized === undefined
+        ? all.findLastIndex((group) => group.statement === statement)
+        : nextGroups.get(normalized);
     let index = Math.max(earliest ?? 0, this.barrier, keepsPlace ? all.length - 1 : 0);
-    while (index < all.length && !accepts(all[index]!, insert, isVerbatim)) index++;
+    while (index < all.length && all[index]!.statement !== statement) index++;
 
     if (normalized !== undefined) nextGroups.set(normalized, index + 1);
     if (keepsPlace) this.barrier = index;
-    return (all[index] ??= { insert, positions: [], rows: [], writer: insert.bulk?.(), isVerbatim });
+    (all[index] ??= { statement, rows: [] }).rows.push(row);
   }
-}
-
-/** A writer takes either whole records or single values, never both. */
-function accepts(group: PendingGroup, insert: PreparedInsert, isVerbatim: boolean): boolean {
-  return group.insert === insert && (!group.writer?.record || group.isVerbatim === isVerbatim);
 }
 
 const INTEGER = String.raw`"?(?:0|-?[1-9]\d*)"?`;
@@ -84,12 +70,12 @@ export function unambiguousKeys(key: readonly (ColumnInfo | undefined)[]): RegEx
   return new RegExp(`^${values.join()}$`);
 }
 
-/** Whether the outcome of an upsert of these columns can depend on the rows of other keys, and so on their order. */
-export function dependsOnOtherRows(table: TableInfo, key: readonly string[], written: readonly ColumnInfo[]): boolean {
-  if (!table.hasIndependentRows) return true;
-
+/** Returns the columns that, if an upsert writes one, make its outcome depend on the rows of other keys, and so on their order. */
+export function columnsThatRelateRows(table: TableInfo, key: readonly string[]): ReadonlySet<ColumnInfo> {
+  const otherKeys = table.uniqueKeys.filter((unique) => !key.every((name) => unique.includes(name)));
+  const names = new Set(otherKeys.flat());
   // A column that the upsert omits keeps its value or gets its default, as a serial id does.
-  const omitted = table.columns.filter((column) => !column.generated && !written.includes(column));
-  const isOmitted = (name: string): boolean => omitted.some((column) => column.name === name);
-  return table.uniqueKeys.some((unique) => !key.every((name) => unique.includes(name)) && !unique.every(isOmitted));
+  const unique = table.columns.filter(({ name, generated }) => !generated && names.has(name));
+  // An expression or a computed column may depend on any column.
+  return new Set(table.hasIndependentRows && unique.length === names.size ? unique : table.columns);
 }

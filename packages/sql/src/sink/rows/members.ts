@@ -1,7 +1,8 @@
-import { type BatchFields, compileBatchFields, FieldKind, keyCountError, readString } from "@mqb/json";
+import { type BatchFields, compileBatchFields, FieldKind, keyCountError } from "@mqb/json";
 import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
 import type { MessageBatch } from "@mqb/sdk";
 import type { Kind } from "../../contract/statements.ts";
+import { isKeyAt, type Key, KeyCache } from "./key-cache.ts";
 import { payloadAt } from "./rows.ts";
 
 const QUOTE = 0x22;
@@ -21,16 +22,14 @@ const MIN_MEMBER_BYTES = 5;
 const MAX_SEARCHES_PER_BATCH = 3;
 const MAX_SEARCHED_MEMBERS = 128;
 const MIN_SEARCHED_MESSAGES = 16;
-const MAX_SHAPES = 1000;
 
-/** The ordered member names of an object. Objects with the same keys share one instance. */
+/** The ordered member names of an object. Consecutive objects with the same keys share one instance. */
 export interface Shape {
   readonly names: readonly string[];
 }
 
 interface KeyedShape extends Shape {
-  /** The names as JSON, including their quotes. */
-  readonly keys: readonly Buffer[];
+  readonly keys: readonly Key[];
 }
 
 /**
@@ -44,10 +43,8 @@ export class Members {
   /** The offsets of each value, including the quotes of a string. Entries beyond the shape's members are stale. */
   readonly starts: number[] = [];
   readonly ends: number[] = [];
-  /** Start and end offsets of each key, including its quotes. */
-  private readonly spans: number[] = [];
   private readonly stack = new Uint8Array(MAX_JSON_DEPTH);
-  private readonly shapes = new Map<string, KeyedShape>();
+  private readonly keyCache = new KeyCache();
   private search: { readonly shape: KeyedShape; readonly fields: BatchFields } | undefined;
   private batch: MessageBatch | undefined;
   private searchesInBatch = 0;
@@ -75,23 +72,26 @@ export class Members {
     at = skipJsonWhitespace(bytes, at + 1, end);
     const isEmpty = at < end && bytes[at] === CLOSE_OBJECT;
     const { keys } = this.shape;
-    let isSameShape = true;
+    // Set from the first key that differs from the previous shape.
+    let newKeys: Key[] | undefined;
     let count = 0;
     while (!isEmpty) {
-      const key: Buffer | undefined = keys[count];
-      isSameShape &&= key !== undefined && startsWith(bytes, at, end, key);
-      const keyEnd = isSameShape ? at + key!.length : endOfKey(bytes, at, end);
-      if (keyEnd < 0) return false;
-      this.spans[2 * count] = at;
-      this.spans[2 * count + 1] = keyEnd;
-      at = this.readValue(count++, bytes, keyEnd, end);
+      let key = newKeys ? undefined : keys[count];
+      if (!key || !isKeyAt(key, bytes, at, end)) {
+        const keyEnd = endOfKey(bytes, at, end);
+        if (keyEnd < 0) return false;
+        key = this.keyCache.get(bytes, at, keyEnd);
+        (newKeys ??= keys.slice(0, count)).push(key);
+      }
+
+      at = this.readValue(count++, bytes, at + key.json.length, end);
       if (at < 0 || at >= end) return false;
       if (bytes[at] === CLOSE_OBJECT) break;
       if (bytes[at] !== COMMA) return false;
       at = skipJsonWhitespace(bytes, at + 1, end);
     }
     if (skipJsonWhitespace(bytes, at + 1, end) !== end) return false;
-    if (!isSameShape || count !== keys.length) this.shape = this.shapeOf(bytes, count);
+    if (newKeys || count < keys.length) this.shape = shapeOf(newKeys ?? keys.slice(0, count));
     return true;
   }
 
@@ -117,7 +117,7 @@ export class Members {
       if (fields.kind(member) === FieldKind.absent) return false;
       const start = fields.start(member);
       // A brace or a comma precedes the key, and a colon follows it.
-      const slack = start - at - shape.keys[member]!.length - 2;
+      const slack = start - at - shape.keys[member]!.json.length - 2;
       if (slack < 0 || slack >= MIN_MEMBER_BYTES) return false;
       this.starts[member] = start;
       this.ends[member] = at = fields.end(member);
@@ -131,30 +131,15 @@ export class Members {
     const { names, keys } = shape;
     if (shape === this.search?.shape || this.searchesInBatch >= MAX_SEARCHES_PER_BATCH) return;
     // A key with an escape is not the shortest spelling of its name, which `readFound` assumes.
-    if (keys.length === 0 || keys.length > MAX_SEARCHED_MEMBERS || keys.some((key) => key.includes(BACKSLASH))) return;
+    if (keys.length === 0 || keys.length > MAX_SEARCHED_MEMBERS || keys.some(({ json }) => json.includes(BACKSLASH)))
+      return;
     this.searchesInBatch++;
     this.search = { shape, fields: compileBatchFields(names.map((name) => [name])) };
   }
-
-  private shapeOf(bytes: Buffer, count: number): KeyedShape {
-    const { spans } = this;
-    const quoted = Array.from({ length: count }, (_, i) => bytes.toString("latin1", spans[2 * i], spans[2 * i + 1]));
-    const id = quoted.join();
-    let shape = this.shapes.get(id);
-    if (!shape) {
-      const keys = quoted.map((key) => Buffer.from(key, "latin1"));
-      shape = { names: keys.map((key) => readString(key, 0, key.length)), keys };
-      if (this.shapes.size >= MAX_SHAPES) this.shapes.clear();
-      this.shapes.set(id, shape);
-    }
-    return shape;
-  }
 }
 
-function startsWith(bytes: Buffer, start: number, end: number, prefix: Buffer): boolean {
-  if (start + prefix.length > end) return false;
-  for (let i = 0; i < prefix.length; i++) if (bytes[start + i] !== prefix[i]) return false;
-  return true;
+function shapeOf(keys: readonly Key[]): KeyedShape {
+  return { names: keys.map(({ name }) => name), keys };
 }
 
 /** Returns the offset after the string at `start`, or -1 if there is no valid one. */

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { isJsonNull } from "@mqb/sdk/tables";
-import type { Kind, ValueWriter } from "../../contract/statements.ts";
+import type { Kind } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
 import { errors, rejected } from "../../errors.ts";
 import type { Converter } from "../values/cast.ts";
@@ -10,6 +10,7 @@ import { ColumnMap, type Mapping } from "./column-map.ts";
 import { converterFor, type FieldTypes, isFullyChecked, jsonStringsOf, tooManyDigits } from "../values/convert.ts";
 import { kindAt, Members } from "./members.ts";
 import { notAnObject } from "./not-an-object.ts";
+import type { ParsedRecord } from "./parsed-record.ts";
 import { payloadAt } from "./rows.ts";
 import type { Conversion, Conversions } from "../values/unstorable.ts";
 import { adaptValue, type Field, JSON_NULL, stringField, type ValueContext } from "../values/values.ts";
@@ -30,10 +31,10 @@ export interface RecordSetup {
   readonly warnings: Warnings;
 }
 
-/** A column whose values are converted or checked. */
+/** How the values of a field are converted or checked for their column. */
 interface Check {
-  /** The index in `Mapping.columns`. */
-  readonly index: number;
+  /** False if the values need neither. */
+  readonly isNeeded: boolean;
   readonly field: string;
   readonly convert: Converter | undefined;
   readonly isCoerced: boolean;
@@ -49,8 +50,12 @@ export class RecordReader {
   private readonly members = new Members();
   /** Fields that had no column even after a schema reload. */
   private readonly unknownFields = new Set<string>();
-  private readonly verified = new WeakSet<Mapping>();
-  private readonly checks = new WeakMap<Mapping, readonly Check[]>();
+  /** By the ordinal of its column, the check of the latest field that was mapped to it. */
+  private readonly checks: (Check | undefined)[];
+  /** The latest mapping whose fields needed no check. */
+  private unchecked: Mapping | undefined;
+  /** The latest mapping whose unmapped fields were all in `unknownFields`. */
+  private verified: Mapping | undefined;
   private bytes: Buffer = Buffer.alloc(0);
   /** The field that is being checked. */
   private field = "";
@@ -60,11 +65,7 @@ export class RecordReader {
   constructor(setup: RecordSetup) {
     this.setup = setup;
     this.map = new ColumnMap(setup.columns, setup.extra, setup.types?.untyped);
-  }
-
-  /** Whether the current record needs no conversion. */
-  get isVerbatim(): boolean {
-    return this.replacements === undefined;
+    this.checks = setup.columns.map(() => undefined);
   }
 
   /**
@@ -75,11 +76,10 @@ export class RecordReader {
   read(batch: MessageBatch, index: number, isText: boolean, json?: Buffer): Mapping {
     const mapping = this.parse(batch, index, isText, json);
     this.replacements = undefined;
-    const checks = this.checksOf(mapping);
-    if (checks.length > 0) this.adapt(mapping, checks, batch, index);
+    if (mapping !== this.unchecked) this.adapt(mapping, batch, index);
     if (mapping.unmapped.length === 0) return mapping;
     if (this.setup.extra !== undefined) this.collectExtra(mapping, batch, index);
-    else if (this.verified.has(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
+    else if (this.omitsKnownFields(mapping)) this.setup.warnings.count("omitted_fields", batch, index);
     return mapping;
   }
 
@@ -96,44 +96,39 @@ export class RecordReader {
   /** False if a field of the current record needs a column, or a migration may have added one for it. */
   isVerified(mapping: Mapping): boolean {
     const { unmapped } = mapping;
-    return unmapped.length === 0 || this.verified.has(mapping) || unmapped.every((member) => this.isSkipped(member));
+    if (unmapped.length === 0 || mapping === this.verified) return true;
+
+    // Another record with this mapping may have a value for a skipped field.
+    if (unmapped.every((member) => this.isUnknown(member))) this.verified = mapping;
+    return unmapped.every((member) => this.isSkipped(member) || this.isUnknown(member));
   }
 
   /** Confirms that the unmapped fields of the current record have no column. Throws if the schema has changed. */
   async verify(mapping: Mapping, verifySchema: () => Promise<void>): Promise<void> {
-    const present = mapping.unmapped.filter((member) => !this.isSkipped(member));
-    const names = present
-      .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH))
-      .filter((name) => !this.unknownFields.has(name));
+    const names = mapping.unmapped
+      .filter((member) => !this.isSkipped(member) && !this.isUnknown(member))
+      .map((member) => this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH));
     if (names.length > 0) await verifySchema();
     if (names.length > 0 && this.setup.extra === undefined) this.rejectUnknown(names);
     if (this.unknownFields.size > MAX_UNKNOWN_FIELDS) this.unknownFields.clear();
     for (const name of names) this.unknownFields.add(name);
-    // Another record with this mapping may have a value for a skipped field.
-    if (present.length === mapping.unmapped.length) this.verified.add(mapping);
     if (names.length > 0 && this.setup.extra === undefined)
       this.setup.warnings.warn(
         `the table has no column for ${names.slice(0, 20).join(", ")}: such fields are omitted; add the column or set extra_column`,
       );
   }
 
-  /** Passes the values of the current record to `writer`, in the order of `mapping.columns`. */
-  write(writer: ValueWriter, { members }: Mapping): void {
-    const { bytes, replacements } = this;
+  /** Returns the current record in a form that outlasts the next `read`. */
+  record(mapping: Mapping): ParsedRecord {
     const { starts, ends } = this.members;
+    const { members } = mapping;
+    const offsets = new Array<number>(2 * members.length);
     for (let i = 0; i < members.length; i++) {
-      const replacement = replacements?.get(i);
-      if (replacement) {
-        if (replacement.kind === FieldKind.null) writer.bound(i, null);
-        else if (replacement.isBlob) writer.bound(i, replacement.bytes);
-        else writer.field(i, replacement.kind, replacement.bytes, 0, replacement.bytes.length);
-        continue;
-      }
       const member = members[i]!;
-      const kind = kindAt(bytes, starts[member]!);
-      if (kind === FieldKind.null) writer.bound(i, null);
-      else writer.field(i, kind, bytes, starts[member]!, ends[member]!);
+      offsets[2 * i] = member < 0 ? 0 : starts[member]!;
+      offsets[2 * i + 1] = member < 0 ? 0 : ends[member]!;
     }
+    return { mapping, bytes: this.bytes, offsets, replacements: this.replacements };
   }
 
   /** The JSON text of the current record's value for a column; `undefined` if it is absent or null. */
@@ -142,6 +137,16 @@ export class RecordReader {
     const json =
       member < 0 ? "null" : this.bytes.toString("utf8", this.members.starts[member], this.members.ends[member]);
     return json === "null" ? undefined : json;
+  }
+
+  /** Whether the current record has a value that is known to have no column, and no field that is still to verify. */
+  private omitsKnownFields(mapping: Mapping): boolean {
+    if (!this.isVerified(mapping)) return false;
+    return mapping === this.verified || !mapping.unmapped.every((member) => this.isSkipped(member));
+  }
+
+  private isUnknown(member: number): boolean {
+    return this.unknownFields.has(this.members.shape.names[member]!.slice(0, MAX_NAME_LENGTH));
   }
 
   /** Whether an unmapped member of the current record counts as absent. See `FieldTypes.skipsNulls`. */
@@ -172,49 +177,52 @@ export class RecordReader {
     return this.map.of(this.members.shape);
   }
 
-  private checksOf(mapping: Mapping): readonly Check[] {
-    let checks = this.checks.get(mapping);
-    if (checks) return checks;
+  private checkOf(field: string, column: ColumnInfo, ordinal: number): Check {
+    const cached = this.checks[ordinal];
+    if (cached?.field === field) return cached;
+
     const { types } = this.setup;
-    checks = mapping.columns.flatMap((column, index) => {
-      const field = this.members.shape.names[mapping.members[index]!];
-      if (field === undefined) return [];
-      const convert = types && converterFor(field, column, types);
-      const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
-      const source = types?.described.get(field)?.type;
-      const conversion = this.setup.conversions?.(column, source);
-      const holdsJsonText = source?.kind === "json" && column.neutral?.kind === "string";
-      return convert || isCoerced || conversion ? { index, field, convert, isCoerced, holdsJsonText, conversion } : [];
-    });
-    this.checks.set(mapping, checks);
-    return checks;
+    const convert = types && converterFor(field, column, types);
+    const isCoerced = column.coercion !== undefined && !(types && isFullyChecked(field, column, types));
+    const source = types?.described.get(field)?.type;
+    const conversion = this.setup.conversions?.(column, source);
+    const holdsJsonText = source?.kind === "json" && column.neutral?.kind === "string";
+    const isNeeded = Boolean(convert || isCoerced || conversion);
+    return (this.checks[ordinal] = { isNeeded, field, convert, isCoerced, holdsJsonText, conversion });
   }
 
-  private adapt({ columns, members }: Mapping, checks: readonly Check[], batch: MessageBatch, index: number): void {
-    const { bytes } = this;
-    const context = this.contextOf(batch, index);
-    for (const check of checks) {
-      const { index: i, field, conversion } = check;
-      const start = this.members.starts[members[i]!]!;
-      const end = this.members.ends[members[i]!]!;
-      const kind = kindAt(bytes, start);
-      const column = columns[i]!;
-      this.field = field;
-      let replacement: Field | undefined;
-      if (kind === FieldKind.null) {
-        if (column.coercion?.type === "json" && isJsonNull(batch.metadata(index), field)) replacement = JSON_NULL;
-        else if (check.holdsJsonText && isJsonNull(batch.metadata(index), field)) replacement = stringField("null");
-      } else {
-        const storable = conversion?.apply(kind, bytes, start, end, context.jsonStrings);
-        if (storable) this.reportConversion(conversion!, column, storable, context);
-        if (!storable) replacement = adaptField(check, column, kind, bytes, start, end, context);
-        else if (storable.kind === FieldKind.null) replacement = storable;
-        else
-          replacement =
-            adaptField(check, column, storable.kind, storable.bytes, 0, storable.bytes.length, context) ?? storable;
-      }
+  private adapt(mapping: Mapping, batch: MessageBatch, index: number): void {
+    const { columns, ordinals, members } = mapping;
+    const { names } = this.members.shape;
+    let context: ValueContext | undefined;
+    for (let i = 0; i < members.length; i++) {
+      const member = members[i]!;
+      const check = member < 0 ? undefined : this.checkOf(names[member]!, columns[i]!, ordinals[i]!);
+      if (!check?.isNeeded) continue;
+
+      context ??= this.contextOf(batch, index);
+      this.field = check.field;
+      const replacement =
+        kindAt(this.bytes, this.members.starts[member]!) === FieldKind.null
+          ? replacementOfNull(check, columns[i]!, batch, index)
+          : this.replacementOf(member, check, columns[i]!, context);
       if (replacement) (this.replacements ??= new Map()).set(i, replacement);
     }
+    if (!context) this.unchecked = mapping;
+  }
+
+  /** Returns the replacement for a member that is not null, or `undefined` to keep it. */
+  private replacementOf(member: number, check: Check, column: ColumnInfo, context: ValueContext): Field | undefined {
+    const { bytes } = this;
+    const start = this.members.starts[member]!;
+    const end = this.members.ends[member]!;
+    const kind = kindAt(bytes, start);
+    const storable = check.conversion?.apply(kind, bytes, start, end, context.jsonStrings);
+    if (!storable) return adaptField(check, column, kind, bytes, start, end, context);
+
+    this.reportConversion(check.conversion!, column, storable, context);
+    if (storable.kind === FieldKind.null) return storable;
+    return adaptField(check, column, storable.kind, storable.bytes, 0, storable.bytes.length, context) ?? storable;
   }
 
   private reportConversion(
@@ -291,6 +299,18 @@ export class RecordReader {
     if (storable) this.setup.warnings.report("converted_values", conversion!.warning, batch, position);
     (this.replacements ??= new Map()).set(index, storable ?? { kind: FieldKind.object, bytes: collected });
   }
+}
+
+/** Returns the replacement for a null that was a JSON `null` in the source. */
+function replacementOfNull(
+  { field, holdsJsonText }: Check,
+  column: ColumnInfo,
+  batch: MessageBatch,
+  index: number,
+): Field | undefined {
+  const isJson = column.coercion?.type === "json";
+  if (!(isJson || holdsJsonText) || !isJsonNull(batch.metadata(index), field)) return undefined;
+  return isJson ? JSON_NULL : stringField("null");
 }
 
 /** Returns the replacement for a value that is not null, or `undefined` to keep it. */

@@ -3,15 +3,15 @@ import type { Bound, BulkWriter, Encoder, Kind, PreparedInsert, ValueWriter } fr
 
 /** Encoded rows that one prepared statement writes. */
 export interface RowGroup {
-  readonly insert: PreparedInsert;
+  readonly insert: Pick<PreparedInsert, "execute">;
   /** The batch index of each row. */
   readonly positions: readonly number[];
   readonly rows: readonly (readonly Bound[])[];
 }
 
-/** Messages that a bulk writer has collected. They are encoded only if its write is rejected. */
+/** Messages for a bulk writer. They are encoded only if its write is rejected. */
 export interface BulkGroup {
-  readonly writer: BulkWriter;
+  readonly writer: Pick<BulkWriter, "execute">;
   readonly positions: readonly number[];
   readonly asRows: () => Rows;
 }

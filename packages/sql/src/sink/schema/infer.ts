@@ -4,7 +4,7 @@ import { type ColumnType, INFERRED_TYPES, type StringRule } from "@mqb/sdk/table
 import type { Kind } from "../../contract/statements.ts";
 import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { ColumnMap } from "../rows/column-map.ts";
-import { kindAt, Members, type Shape } from "../rows/members.ts";
+import { kindAt, Members } from "../rows/members.ts";
 import { payloadAt } from "../rows/rows.ts";
 
 const { BOOLEAN, DATE, DOUBLE, INSTANT, INTEGER, JSON_VALUE, LOCAL_TIME, STRING, TIME } = INFERRED_TYPES;
@@ -83,31 +83,23 @@ export interface RecordGroup {
  */
 export function groupByFields(batch: MessageBatch, isAbsentIfNull?: (field: string) => boolean): RecordGroup[] {
   const members = new Members();
-  const groups: RecordGroup[] = [];
-  // The groups of each shape, by the members that are absent.
-  const byShape = new Map<Shape, Map<string, RecordGroup>>();
+  const groups = new Map<string, RecordGroup>();
 
   for (let index = 0; index < batch.length; index++) {
     const { bytes, start, end } = payloadAt(batch, index);
     if (!members.read(bytes, start, end)) continue;
 
     const { shape, starts } = members;
-    const absent: number[] = [];
-    for (let i = 0; isAbsentIfNull && i < shape.names.length; i++)
-      if (kindAt(bytes, starts[i]!) === FieldKind.null && isAbsentIfNull(shape.names[i]!)) absent.push(i);
+    const isAbsent = (name: string, i: number) =>
+      kindAt(bytes, starts[i]!) === FieldKind.null && isAbsentIfNull?.(name);
+    const names = shape.names.filter((name, i) => !isAbsent(name, i));
 
-    let variants = byShape.get(shape);
-    if (!variants) byShape.set(shape, (variants = new Map()));
-
-    let group = variants.get(absent.join());
-    if (!group) {
-      group = { fields: [...new Set(shape.names.filter((_, i) => !absent.includes(i)))], indices: [] };
-      variants.set(absent.join(), group);
-      groups.push(group);
-    }
+    const id = JSON.stringify(names);
+    let group = groups.get(id);
+    if (!group) groups.set(id, (group = { fields: [...new Set(names)], indices: [] }));
     group.indices.push(index);
   }
-  return groups;
+  return [...groups.values()];
 }
 
 /** Calls `visit` for each field of the messages in these groups, with the range of its JSON text. */

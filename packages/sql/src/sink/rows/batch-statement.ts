@@ -1,0 +1,89 @@
+import type { MessageBatch } from "@mqb/sdk";
+import type { Bound, Duplicates, PreparedInsert } from "../../contract/statements.ts";
+import type { ColumnInfo } from "../../contract/table.ts";
+import { encodeValues, type ParsedRecord } from "./parsed-record.ts";
+import type { RowLayout } from "./row-layout.ts";
+import { EncodedRow, encodeEach, payloadAt, type RowGroup, type Rows } from "./rows.ts";
+
+/** Prepares the statement for a set of columns, of which a row may lack the last `optional` ones. */
+export type Prepare = (columns: readonly ColumnInfo[], optional: number) => Promise<PreparedInsert>;
+
+interface StatementSetup {
+  readonly batch: MessageBatch;
+  /** By batch index. */
+  readonly records: readonly (ParsedRecord | undefined)[];
+  readonly layout: RowLayout;
+  /** Prepared for `layout`. */
+  readonly insert: PreparedInsert;
+  readonly prepare: Prepare;
+}
+
+/**
+ * Writes the records of a batch with one statement, whichever fields each has. A record that remains alone after a
+ * rejection gets a statement with only its own columns, so it fails exactly if and how it would in a batch of one.
+ */
+export class BatchStatement {
+  private readonly setup: StatementSetup;
+
+  constructor(setup: StatementSetup) {
+    this.setup = setup;
+  }
+
+  /** Returns the messages at these batch indices as one group. */
+  rowsAt(positions: readonly number[]): Rows {
+    if (!this.setup.insert.bulk) return this.encode(positions);
+
+    const writer = { execute: (signal: AbortSignal) => this.writeBulk(positions, signal) };
+    return { groups: [{ writer, positions, asRows: () => this.encode(positions) }], failed: new Map() };
+  }
+
+  private writeBulk(positions: readonly number[], signal: AbortSignal): Promise<Duplicates> {
+    const { batch, records, layout, insert } = this.setup;
+    const writer = insert.bulk!();
+    if (writer.record && positions.every((position) => isVerbatim(records[position]!))) {
+      for (const position of positions) {
+        const { bytes, start, end } = payloadAt(batch, position);
+        writer.record(bytes, start, end);
+      }
+    } else {
+      for (const position of positions) layout.write(records[position]!, insert, writer);
+    }
+    return writer.execute(signal);
+  }
+
+  private encode(candidates: readonly number[]): Rows {
+    const { positions, rows, failed } = encodeEach(candidates, (position) => this.encodeRow(position));
+    const execute: RowGroup["insert"]["execute"] = (part, signal) =>
+      part.length === 1
+        ? this.writeAlone(positions[rows.indexOf(part[0]!)]!, signal)
+        : this.setup.insert.execute(part, signal);
+    return { groups: [{ insert: { execute }, positions, rows }], failed };
+  }
+
+  private encodeRow(position: number): Bound[] {
+    const { records, layout, insert } = this.setup;
+    const record = records[position]!;
+    const encoded = new EncodedRow();
+    const row = encoded.begin(insert.encoders);
+    try {
+      layout.write(record, insert, encoded);
+    } catch (error) {
+      // Of several invalid values, the first in the record is reported, whatever the layout's order.
+      const encoders = layout.parametersOf(record.mapping, insert).map((parameter) => insert.encoders[parameter]!);
+      encodeValues(record, encoders);
+      throw error;
+    }
+    return row;
+  }
+
+  private async writeAlone(position: number, signal: AbortSignal): Promise<Duplicates> {
+    const record = this.setup.records[position]!;
+    const insert = await this.setup.prepare(record.mapping.columns, 0);
+    return await insert.execute([encodeValues(record, insert.encoders)], signal);
+  }
+}
+
+/** Whether a record needs no renaming or conversion. */
+function isVerbatim({ mapping, replacements }: ParsedRecord): boolean {
+  return mapping.isExact && replacements === undefined;
+}
