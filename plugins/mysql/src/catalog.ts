@@ -64,8 +64,9 @@ function optionalIn(row: readonly unknown[], names: ReadonlySet<string>): Column
   if (nullable === "no" && row[5] === null && !extra.includes("auto_increment")) return undefined;
   // A default that reads another column depends on the order of the statement's columns.
   if (/[`"]/.test(initial) || initial.split(/[^\p{L}\d_$]+/u).some((word) => names.has(word))) return undefined;
-  // Assigning a column its own value disables ON UPDATE, and IF may turn bits into digits.
-  return extra.includes("on update") || type.startsWith("bit") ? "inserts" : "upserts";
+  // Assigning a column its own value disables ON UPDATE, and IF may turn bits into digits. MariaDB can fail an upsert
+  // that mixes generated and supplied ids.
+  return /on update|auto_increment/.test(extra) || type.startsWith("bit") ? "inserts" : "upserts";
 }
 
 export async function exists(session: Session, name: TableName): Promise<boolean> {

@@ -7,8 +7,8 @@ import type { Bound, Encoder } from "../../contract/statements.ts";
 import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
 import type { Mapping } from "../rows/column-map.ts";
-import { encodeValues } from "../rows/parsed-record.ts";
 import { RecordReader, type RecordSetup } from "../rows/record-reader.ts";
+import { EncodedRow } from "../rows/rows.ts";
 import type { ManagedTable } from "../managed-table.ts";
 
 /** Encoded values by column. */
@@ -83,6 +83,7 @@ export class ChangeReader {
   private readonly keyColumns: readonly ColumnInfo[];
   private readonly looseKey: ColumnInfo | undefined;
   private readonly encoders: ReadonlyMap<ColumnInfo, Encoder>;
+  private readonly encoded = new EncodedRow();
 
   constructor(setup: ChangeSetup) {
     this.setup = setup;
@@ -276,8 +277,8 @@ export class ChangeReader {
   }
 
   private encode(reader: RecordReader, mapping: Mapping): Map<ColumnInfo, Bound> {
-    const encoders = mapping.columns.map((column) => this.encoders.get(column)!);
-    const values = encodeValues(reader.record(mapping), encoders);
+    const values = this.encoded.begin(mapping.columns.map((column) => this.encoders.get(column)!));
+    reader.write(this.encoded, mapping);
     return new Map(mapping.columns.map((column, i) => [column, values[i]]));
   }
 }

@@ -1,7 +1,7 @@
 import type { MessageBatch } from "@mqb/sdk";
-import type { Bound, Duplicates, PreparedInsert } from "../../contract/statements.ts";
+import type { Bound, Duplicates, Encoder, PreparedInsert } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
-import { encodeValues, type ParsedRecord } from "./parsed-record.ts";
+import type { BatchRecords } from "./batch-records.ts";
 import type { RowLayout } from "./row-layout.ts";
 import { EncodedRow, encodeEach, payloadAt, type RowGroup, type Rows } from "./rows.ts";
 
@@ -10,8 +10,9 @@ export type Prepare = (columns: readonly ColumnInfo[], optional: number) => Prom
 
 interface StatementSetup {
   readonly batch: MessageBatch;
-  /** By batch index. */
-  readonly records: readonly (ParsedRecord | undefined)[];
+  readonly records: BatchRecords;
+  /** The columns of the table. */
+  readonly table: readonly ColumnInfo[];
   readonly layout: RowLayout;
   /** Prepared for `layout`. */
   readonly insert: PreparedInsert;
@@ -24,6 +25,7 @@ interface StatementSetup {
  */
 export class BatchStatement {
   private readonly setup: StatementSetup;
+  private readonly encoded = new EncodedRow();
 
   constructor(setup: StatementSetup) {
     this.setup = setup;
@@ -40,13 +42,13 @@ export class BatchStatement {
   private writeBulk(positions: readonly number[], signal: AbortSignal): Promise<Duplicates> {
     const { batch, records, layout, insert } = this.setup;
     const writer = insert.bulk!();
-    if (writer.record && positions.every((position) => isVerbatim(records[position]!))) {
+    if (writer.record && positions.every((position) => records.isVerbatim(position))) {
       for (const position of positions) {
         const { bytes, start, end } = payloadAt(batch, position);
         writer.record(bytes, start, end);
       }
     } else {
-      for (const position of positions) layout.write(records[position]!, insert, writer);
+      for (const position of positions) layout.write(position, insert, writer);
     }
     return writer.execute(signal);
   }
@@ -62,28 +64,33 @@ export class BatchStatement {
 
   private encodeRow(position: number): Bound[] {
     const { records, layout, insert } = this.setup;
-    const record = records[position]!;
-    const encoded = new EncodedRow();
-    const row = encoded.begin(insert.encoders);
+    const row = this.encoded.begin(insert.encoders);
     try {
-      layout.write(record, insert, encoded);
+      layout.write(position, insert, this.encoded);
     } catch (error) {
       // Of several invalid values, the first in the record is reported, whatever the layout's order.
-      const encoders = layout.parametersOf(record.mapping, insert).map((parameter) => insert.encoders[parameter]!);
-      encodeValues(record, encoders);
+      const parameters = records.ordinalsAt(position).map((ordinal) => layout.parameterOf(ordinal, insert));
+      this.encodeOwnValues(
+        position,
+        parameters.map((parameter) => insert.encoders[parameter]!),
+      );
       throw error;
     }
     return row;
   }
 
   private async writeAlone(position: number, signal: AbortSignal): Promise<Duplicates> {
-    const record = this.setup.records[position]!;
-    const insert = await this.setup.prepare(record.mapping.columns, 0);
-    return await insert.execute([encodeValues(record, insert.encoders)], signal);
+    const { records, table, prepare } = this.setup;
+    const columns = records.ordinalsAt(position).map((ordinal) => table[ordinal]!);
+    const insert = await prepare(columns, 0);
+    return await insert.execute([this.encodeOwnValues(position, insert.encoders)], signal);
   }
-}
 
-/** Whether a record needs no renaming or conversion. */
-function isVerbatim({ mapping, replacements }: ParsedRecord): boolean {
-  return mapping.isExact && replacements === undefined;
+  /** Encodes only the values that a record has, in their order. */
+  private encodeOwnValues(position: number, encoders: readonly Encoder[]): Bound[] {
+    const { records } = this.setup;
+    const row = this.encoded.begin(encoders);
+    for (let i = 0; i < encoders.length; i++) records.write(position, records.firsts[position]! + i, this.encoded, i);
+    return row;
+  }
 }

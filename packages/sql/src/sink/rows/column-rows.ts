@@ -3,10 +3,10 @@ import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { PreparedInsert } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
+import { BatchRecords } from "./batch-records.ts";
 import { BatchStatement, type Prepare } from "./batch-statement.ts";
 import type { Mapping } from "./column-map.ts";
 import { Groups, unambiguousKeys } from "./groups.ts";
-import type { ParsedRecord } from "./parsed-record.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
 import { RowLayout } from "./row-layout.ts";
 import type { RowBuilder, Rows } from "./rows.ts";
@@ -37,7 +37,7 @@ const MAX_PREPARED = 200;
 /** Writes each top-level field of a JSON object to the column of the same name. */
 export class ColumnRows implements RowBuilder {
   private readonly setup: ColumnSetup;
-  private readonly records: RecordReader;
+  private readonly reader: RecordReader;
   private readonly unambiguousKeys: RegExp;
   /** The results of `isOrdered` and `isOptional`, by ordinal. */
   private readonly ordered: readonly boolean[];
@@ -48,7 +48,7 @@ export class ColumnRows implements RowBuilder {
   constructor(setup: ColumnSetup) {
     const { columns, key } = setup;
     this.setup = setup;
-    this.records = new RecordReader(setup);
+    this.reader = new RecordReader(setup);
     this.unambiguousKeys = unambiguousKeys(key.map((name) => columns.find((column) => column.name === name)));
     this.ordered = columns.map(setup.isOrdered);
     this.optional = columns.map(setup.isOptional);
@@ -57,20 +57,20 @@ export class ColumnRows implements RowBuilder {
   async build(batch: MessageBatch, verifySchema: () => Promise<void>): Promise<Rows> {
     const isText = isSlabUtf8(batch.unsafeSlab);
     const failed = new Map<number, unknown>();
-    const records = new Array<ParsedRecord | undefined>(batch.length);
+    const records = new BatchRecords(batch.length);
     const groups = new Groups<string, number>(this.unambiguousKeys);
     for (let i = 0; i < batch.length; i++) {
       try {
         let mapping = this.read(batch, i, isText);
-        if (!this.records.isVerified(mapping)) {
-          await this.records.verify(mapping, verifySchema);
+        if (!this.reader.isVerified(mapping)) {
+          await this.reader.verify(mapping, verifySchema);
           // A concurrent batch may have used the reader.
           mapping = this.read(batch, i, isText);
         }
 
         const { statement, isOrdered } = this.placementOf(mapping);
         groups.add(i, statement, this.keyOf(mapping), isOrdered);
-        records[i] = this.records.record(mapping);
+        this.reader.store(records, i, mapping);
       } catch (error) {
         failed.set(i, error);
       }
@@ -101,15 +101,13 @@ export class ColumnRows implements RowBuilder {
 
   private async statementFor(
     batch: MessageBatch,
-    records: readonly (ParsedRecord | undefined)[],
+    records: BatchRecords,
     positions: readonly number[],
   ): Promise<BatchStatement> {
-    const layout = new RowLayout(
-      this.setup.columns,
-      positions.map((position) => records[position]!),
-    );
+    const { columns: table } = this.setup;
+    const layout = new RowLayout(table, records, positions);
     const insert = await this.prepare(layout.columns, layout.optional);
-    return new BatchStatement({ batch, records, layout, insert, prepare: this.prepare });
+    return new BatchStatement({ batch, records, table, layout, insert, prepare: this.prepare });
   }
 
   /** A statement with optional columns may contain their defaults, which a migration can change, so it is not cached. */
@@ -124,7 +122,7 @@ export class ColumnRows implements RowBuilder {
   };
 
   private read(batch: MessageBatch, index: number, isText: boolean): Mapping {
-    const mapping = this.records.read(batch, index, isText);
+    const mapping = this.reader.read(batch, index, isText);
     if (mapping.columns.length > 0) return mapping;
     const { target, columns, types } = this.setup;
     const names = columns.flatMap(({ name, generated }) => (generated ? [] : name)).join(",");
@@ -138,7 +136,7 @@ export class ColumnRows implements RowBuilder {
   private keyOf(mapping: Mapping): string | undefined {
     let text: string | undefined;
     for (const column of this.setup.key) {
-      const json = this.records.jsonOf(mapping, column);
+      const json = this.reader.jsonOf(mapping, column);
       if (json === undefined) throw errors.KEY_MISSING({ column });
       text = text === undefined ? json : `${text},${json}`;
     }

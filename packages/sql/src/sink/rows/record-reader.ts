@@ -2,15 +2,15 @@ import { isUtf8 } from "node:buffer";
 import { FieldKind } from "@mqb/json";
 import type { MessageBatch } from "@mqb/sdk";
 import { isJsonNull } from "@mqb/sdk/tables";
-import type { Kind } from "../../contract/statements.ts";
+import type { Kind, ValueWriter } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
 import { errors, rejected } from "../../errors.ts";
 import type { Converter } from "../values/cast.ts";
+import { type BatchRecords, writeValue } from "./batch-records.ts";
 import { ColumnMap, type Mapping } from "./column-map.ts";
 import { converterFor, type FieldTypes, isFullyChecked, jsonStringsOf, tooManyDigits } from "../values/convert.ts";
 import { kindAt, Members } from "./members.ts";
 import { notAnObject } from "./not-an-object.ts";
-import type { ParsedRecord } from "./parsed-record.ts";
 import { payloadAt } from "./rows.ts";
 import type { Conversion, Conversions } from "../values/unstorable.ts";
 import { adaptValue, type Field, JSON_NULL, stringField, type ValueContext } from "../values/values.ts";
@@ -118,17 +118,16 @@ export class RecordReader {
       );
   }
 
-  /** Returns the current record in a form that outlasts the next `read`. */
-  record(mapping: Mapping): ParsedRecord {
+  /** Passes the values of the current record to `writer`, in the order of `mapping.columns`. */
+  write(writer: ValueWriter, { members }: Mapping): void {
     const { starts, ends } = this.members;
-    const { members } = mapping;
-    const offsets = new Array<number>(2 * members.length);
-    for (let i = 0; i < members.length; i++) {
-      const member = members[i]!;
-      offsets[2 * i] = member < 0 ? 0 : starts[member]!;
-      offsets[2 * i + 1] = member < 0 ? 0 : ends[member]!;
-    }
-    return { mapping, bytes: this.bytes, offsets, replacements: this.replacements };
+    for (const [i, member] of members.entries())
+      writeValue(writer, i, this.replacements?.get(i), this.bytes, starts[member]!, ends[member]!);
+  }
+
+  /** Adds the current record to `records`, where it outlasts the next `read`. */
+  store(records: BatchRecords, position: number, mapping: Mapping): void {
+    records.add(position, mapping, this.bytes, this.members, this.replacements);
   }
 
   /** The JSON text of the current record's value for a column; `undefined` if it is absent or null. */
