@@ -10,7 +10,7 @@ export type * from "./contract/change-capture.ts";
 export type * from "./contract/database.ts";
 export type * from "./contract/dialect.ts";
 export type * from "./contract/driver.ts";
-export type * from "./contract/keyed-table.ts";
+export * from "./contract/keyed-table.ts";
 export type * from "./contract/outbox.ts";
 export type * from "./contract/pages.ts";
 export type * from "./contract/queue.ts";

@@ -8,6 +8,9 @@ export type Sql = readonly (
   | { readonly text: string }
 )[];
 
+/** Stands for the default of a column in a row of `TableTransaction.upsert`. */
+export const DEFAULT_VALUE: unique symbol = Symbol("default");
+
 /** The dialect-specific operations needed to apply change events to a table. */
 export interface KeyedTable {
   readonly quote: (identifier: string) => string;
@@ -26,6 +29,9 @@ export interface TableTransaction {
   readonly query: (sql: Sql) => Promise<readonly (readonly unknown[])[]>;
   /** Runs a statement that returns no rows, and returns how many it has written. */
   readonly write: (sql: Sql) => Promise<number>;
-  /** Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. */
+  /**
+   * Inserts or updates rows with distinct keys, in order. Only inserts if the table has no key. A column with `defaultSql`
+   * that is optional in upserts may have `DEFAULT_VALUE`, which also replaces a stored value.
+   */
   upsert(columns: readonly ColumnInfo[], rows: readonly (readonly Bound[])[]): Promise<void>;
 }

@@ -27,6 +27,8 @@ type Effect = "inserts" | "skips" | "overwrites";
  * writes each row of an INSERT before it evaluates the next.
  */
 const FLAGS = "@mqb_absent";
+/** The time that MariaDB takes to prepare a statement is quadratic in its assignments to variables. */
+const MAX_ROWS_WITH_FLAGS = 256;
 
 const binding: Pick<PreparedInsert, "text" | "bytes"> = {
   text: (_value, text) => textLiteral(text),
@@ -103,6 +105,7 @@ export function columnStatement(plan: StatementPlan, keys: TableInfo["uniqueKeys
     head: `INSERT INTO ${table} (${names.join(", ")}) VALUES `,
     row: [...first, ...columns.slice(1).flatMap((_, i) => [",", offset + i + 1]), ")"],
     tail: key.length === 0 ? "" : ` ON DUPLICATE KEY UPDATE ${updates(columns, key, keys.length > 1, optional?.count)}`,
+    maxRows: needsFlags(plan) ? MAX_ROWS_WITH_FLAGS : undefined,
   };
 }
 

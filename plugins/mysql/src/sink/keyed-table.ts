@@ -1,4 +1,12 @@
-import { type Bound, type ColumnInfo, type KeyedTable, type Sql, sqlErrors, type TableInfo } from "@mqb/sql/unstable";
+import {
+  type Bound,
+  type ColumnInfo,
+  DEFAULT_VALUE,
+  type KeyedTable,
+  type Sql,
+  sqlErrors,
+  type TableInfo,
+} from "@mqb/sql/unstable";
 import type { Connections } from "../client/pool.ts";
 import type { Session } from "../client/session.ts";
 import { columnEncoder, kindOf } from "../convert.ts";
@@ -27,7 +35,7 @@ export function keyedTable(
             write: async (sql) => (await run(session, sql)).affectedRows,
             async upsert(columns, rows) {
               const statement = columnStatement({ table, columns, key }, uniqueKeys);
-              const tuples = rows.map((row) => interpolate(statement.row, row));
+              const tuples = rows.map((row) => interpolate(statement.row, row.map(literalOf)));
               try {
                 for (const sql of statementsOf(statement, tuples, session, pool.target)) await session.query(sql);
               } catch (error) {
@@ -39,6 +47,10 @@ export function keyedTable(
         signal,
       ),
   };
+}
+
+function literalOf(value: Bound): Bound {
+  return value === DEFAULT_VALUE ? "DEFAULT" : value;
 }
 
 function identical(column: ColumnInfo, value: Bound): Sql {

@@ -7,6 +7,8 @@ export interface Repeated {
   readonly head: string;
   readonly row: StatementPieces;
   readonly tail: string;
+  /** Limits the tuples of one statement. */
+  readonly maxRows?: number | undefined;
 }
 
 /** Longer statements use more memory without being faster. */
@@ -27,7 +29,7 @@ export function interpolate(pieces: StatementPieces, row: readonly Bound[]): str
  * row.
  */
 export function statementsOf(
-  { head, tail }: Repeated,
+  { head, tail, maxRows = Infinity }: Repeated,
   tuples: readonly string[],
   session: Session,
   target: string,
@@ -36,12 +38,14 @@ export function statementsOf(
   const maxLength = Math.min(MAX_STATEMENT_LENGTH, session.maxPacket >> 2);
   const statements: string[] = [];
   let text = "";
+  let rows = 0;
   for (const tuple of tuples) {
-    if (text !== "" && text.length + tuple.length > maxLength) {
+    if (rows > 0 && (rows >= maxRows || text.length + tuple.length > maxLength)) {
       statements.push(text + tail);
       text = "";
+      rows = 0;
     }
-    text += text === "" ? head + tuple : `,${tuple}`;
+    text += rows++ === 0 ? head + tuple : `,${tuple}`;
     if (tuple.length > maxLength) checkSize(text + tail, session, target);
   }
   if (text !== "") statements.push(text + tail);

@@ -97,12 +97,15 @@ export async function prepareTemplate(
   };
 }
 
-/** @param defaults Those of the plan's optional columns. */
+/**
+ * @param defaults Those of the plan's optional columns. If the plan has none but `defaults` is not empty, the flags cover
+ * every column, and a default also replaces a stored value.
+ */
 export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaults = new Map()): PreparedInsert {
   const { table, columns, key, copy, skipsDuplicates, optional } = plan;
   const updatesRows = key.length > 0 && !skipsDuplicates;
   // In a new row, an absent column without a default is just NULL.
-  const takesFlags = optional !== undefined && (updatesRows || defaults.size > 0);
+  const takesFlags = defaults.size > 0 || (optional !== undefined && updatesRows);
   const names = columns.map((column) => column.name);
   const parameters = takesFlags ? ["", ...names] : names;
   const types = [...(takesFlags ? [FLAGS] : []), ...columns.map(typeOf)];
@@ -112,13 +115,14 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaul
 
   const into = `INSERT INTO ${table} AS ${STORED} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const tail = conflictClause(plan);
-  const sql = `${into} ${selection(plan, types, defaults, takesFlags && updatesRows)}${tail}`;
+  const sql = `${into} ${selection(plan, types, defaults, optional !== undefined && updatesRows)}${tail}`;
   const write = writerOf(pool, updatesRows);
-  const isNamed = !optional || claimName(pool, sql);
+  const isNamed = optional ? claimName(pool, sql) : !takesFlags;
   const statement = arrayStatement(write, sql, values, parameters, skipsDuplicates, isNamed);
-  if (optional) return { ...textInsert(statement), takesFlags };
-  if (skipsDuplicates) return textInsert(statement);
-  const insert = explainIdentityConflict(textInsert(statement), columns, key);
+  if (skipsDuplicates) return { ...textInsert(statement), takesFlags };
+
+  const insert = explainIdentityConflict({ ...textInsert(statement), takesFlags }, columns, key);
+  if (optional || takesFlags) return insert;
   // The server parses arrays of scalars faster than records.
   if (types.every(isElement) && !values.conversions.includes("encoded")) return insert;
   // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
@@ -135,7 +139,7 @@ function selection(plan: ColumnsPlan, types: readonly PgType[], defaults: Defaul
   const { table, columns, optional } = plan;
   const { from, names } = unnested(types.map((type) => (isInterval(type) ? TEXT : type)));
   const flags = names[0]!;
-  const required = columns.length - (optional?.count ?? 0);
+  const required = optional ? columns.length - optional.count : 0;
 
   const values = names.slice(-columns.length).map((name, i) => {
     const column = columns[i]!;

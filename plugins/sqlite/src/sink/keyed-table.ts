@@ -1,5 +1,6 @@
 import {
   type Bound,
+  DEFAULT_VALUE,
   type KeyedTable,
   quoteIdentifier,
   type StatementPieces,
@@ -29,7 +30,20 @@ export function keyedTable(session: Access, { sql: table }: TableInfo, key: read
     },
     async upsert(columns, rows) {
       const { whole } = columnStatement({ kind: "columns", table, columns, key, copy: false });
-      for (const row of rows) run(whole, row);
+      // A column that needs its default in some row gets a flag, which is bound after the row's values.
+      const flagged = [...columns.keys()].filter((index) => rows.some((row) => row[index] === DEFAULT_VALUE));
+      const pieces = whole.flatMap((piece) => {
+        const flag = typeof piece === "number" ? flagged.indexOf(piece) : -1;
+        if (flag < 0) return piece;
+        return ["iif(", columns.length + flag, `, ${columns[piece as number]!.defaultSql}, `, piece, ")"];
+      });
+
+      const { sql, order } = sqlOf(pieces);
+      for (const row of rows) {
+        const values = row.map((value) => (value === DEFAULT_VALUE ? null : value));
+        for (const index of flagged) values.push(row[index] === DEFAULT_VALUE ? 1 : 0);
+        session.prepare(sql).all(...valuesOf(order, values));
+      }
     },
   };
   return {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { KeyedTable, Sql, TableTransaction } from "../../contract/keyed-table.ts";
+import { DEFAULT_VALUE, type KeyedTable, type Sql, type TableTransaction } from "../../contract/keyed-table.ts";
 import type { Bound } from "../../contract/statements.ts";
 import type { ColumnInfo, TableInfo } from "../../contract/table.ts";
 import { errors } from "../../errors.ts";
@@ -40,7 +40,7 @@ export class ChangeStatements {
   async apply(changes: readonly Change[]): Promise<void> {
     for (let next = 0; next < changes.length; ) {
       const change = changes[next]!;
-      if (this.isUpsert(change)) next += await this.upsertRun(changes, next, [...change.row.keys()]);
+      if (this.isUpsert(change)) next += await this.upsertRun(changes, next);
       else if (change.type === "delete") next += await this.deleteRun(changes, next);
       else {
         // TRUNCATE would commit the transaction in MySQL, and needs another privilege in PostgreSQL.
@@ -88,18 +88,19 @@ export class ChangeStatements {
     if (surplus !== 0) this.onDivergence?.(surplus > 0 ? "an insert found its row in the target" : NO_ROW_TO_UPDATE);
   }
 
-  private async upsertRun(changes: readonly Change[], start: number, columns: readonly ColumnInfo[]): Promise<number> {
+  private async upsertRun(changes: readonly Change[], start: number): Promise<number> {
     const rows = new Map<string, Bound[]>();
     // Only a constraint could observe an intermediate version of a row.
     const keepsLastOnly = this.info.uniqueKeys.length === 1 && !this.info.hasForeignKeys;
-    const { defaulted = [] } = changes[start] as Write;
+    const { row: firstRow, defaulted = [] } = this.withDefaultValues(changes[start] as Write);
+    const columns = [...firstRow.keys()];
     let i = start;
     for (; i < changes.length; i++) {
       const change = changes[i]!;
       if (!this.isUpsert(change) || (rows.has(change.keyText) && !keepsLastOnly)) break;
-      const { row } = change;
+      const { row, defaulted: reset = [] } = this.withDefaultValues(change);
       if (row.size !== columns.length || !columns.every((column) => row.has(column))) break;
-      if (!isDeepStrictEqual(change.defaulted ?? [], defaulted)) break;
+      if (!isDeepStrictEqual(reset, defaulted)) break;
       rows.set(
         change.key.size === 0 ? String(i) : change.keyText,
         columns.map((column) => row.get(column)),
@@ -115,6 +116,16 @@ export class ChangeStatements {
     // The rows may also collide with each other.
     if (keys.length > 1) await this.rejectMergedKeys(keys);
     return i - start;
+  }
+
+  /** Moves columns from `defaulted` into the row, so that events that lack different fields can share an upsert. */
+  private withDefaultValues(write: Write): Pick<Write, "row" | "defaulted"> {
+    // A trigger could tell the difference from a separate reset.
+    if (!write.defaulted?.length || !this.info.hasIndependentRows) return write;
+
+    const row = new Map(write.row);
+    for (const column of write.defaulted) if (column.optionalIn === "upserts") row.set(column, DEFAULT_VALUE);
+    return { row, defaulted: write.defaulted.filter((column) => !row.has(column)) };
   }
 
   private async deleteRun(changes: readonly Change[], start: number): Promise<number> {
