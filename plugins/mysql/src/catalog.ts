@@ -65,7 +65,7 @@ function optionalIn(row: readonly unknown[], names: ReadonlySet<string>): Column
   // A default that reads another column depends on the order of the statement's columns.
   if (/[`"]/.test(initial) || initial.split(/[^\p{L}\d_$]+/u).some((word) => names.has(word))) return undefined;
   // Assigning a column its own value disables ON UPDATE, and IF may turn bits into digits. MariaDB can fail an upsert
-  // that mixes generated and supplied ids.
+  // that mixes generated and negative ids.
   return /on update|auto_increment/.test(extra) || type.startsWith("bit") ? "inserts" : "upserts";
 }
 

@@ -73,7 +73,14 @@ function logging(...events: string[]): Scenario["schema"] {
   };
 }
 
+const WIDE = Array.from({ length: 70 }, (_, index) => `c${index}`);
+
 const SCENARIOS: Record<string, Scenario> = {
+  "many columns": {
+    schema: everywhere(WIDE.map((name, index) => `${name} int${index % 3 === 0 ? ` DEFAULT ${index}` : ""}`).join()),
+    fields: Object.fromEntries(WIDE.map((name) => [name, NUMBERS])),
+    modes: ["upserts"],
+  },
   "no defaults": {
     schema: everywhere("a int, b varchar(9), c decimal(5,2), d double precision, e date, f json"),
     fields: {
@@ -115,7 +122,7 @@ const SCENARIOS: Record<string, Scenario> = {
   },
   "an AUTO_INCREMENT column that some rows set": {
     schema: { mariadb: table("id int AUTO_INCREMENT, a int, KEY (id)") },
-    fields: { id: ["-1", "0"], a: NUMBERS },
+    fields: { id: ["0", "500"], a: NUMBERS },
     queries: ["SELECT k, line, a, sign(id) FROM t ORDER BY line"],
   },
   "domains and other types": {

@@ -23,6 +23,9 @@ WHERE expression IS NOT NULL`;
  */
 const SETTING = "'mqb.absent'";
 
+/** The server takes quadratic time in the columns that one subquery assigns. */
+const MAX_ASSIGNED_COLUMNS = 64;
+
 /** Reads the current defaults of those of `columns` that have one. `table` is the quoted name. */
 export async function readDefaults(
   client: pg.ClientBase,
@@ -51,13 +54,21 @@ export function passFlags(flags: string): string {
   return ` WHERE set_config(${SETTING}, ${flags}::text, true) <> ''`;
 }
 
-/** Returns the assignment that updates each of the optional columns only if the row has it. */
+/** Returns the assignments that update each of the optional columns only if the row has it. */
 export function updateOfPresent(optional: readonly ColumnInfo[], stored: string): string {
   const names = optional.map(({ name }) => quoteIdentifier(name));
   const values = names.map((name, index) => ifAbsent("mqb_flags.bits", index, `${stored}.${name}`, `EXCLUDED.${name}`));
-  // OFFSET makes the server parse the flags once for each row, not for each column.
+  // OFFSET makes the server parse the flags once for each subquery, not for each column.
   const flags = `(SELECT current_setting(${SETTING})::varbit AS bits OFFSET 0) mqb_flags`;
-  return `(${names.join(", ")}) = (SELECT ${values.join(", ")} FROM ${flags})`;
+
+  const assignments: string[] = [];
+  for (let start = 0; start < names.length; start += MAX_ASSIGNED_COLUMNS) {
+    const end = start + MAX_ASSIGNED_COLUMNS;
+    assignments.push(
+      `(${names.slice(start, end).join(", ")}) = (SELECT ${values.slice(start, end).join(", ")} FROM ${flags})`,
+    );
+  }
+  return assignments.join(", ");
 }
 
 /** The condition that the row has one of the optional columns. */
