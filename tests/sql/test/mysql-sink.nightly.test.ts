@@ -2,12 +2,14 @@ import { describe, expect, it } from "vitest";
 import { createDatabase, openSink } from "./databases.ts";
 import { testIncremental } from "./incremental-suite.ts";
 import { testMysql } from "./mysql-suite.ts";
+import { testOptionalFields } from "./optional-fields-suite.ts";
 import { testOutbox } from "./outbox-suite.ts";
 import { rejected } from "./sink-suite.ts";
 
 describe.each(["mysql8", "mysql9"] as const)("%s", testMysql);
 describe.each(["mysql8", "mysql9"] as const)("a cursor on %s", testIncremental);
 describe.each(["mysql8", "mysql9"] as const)("an outbox on %s", testOutbox);
+describe.each(["mysql8", "mysql9"] as const)("%s: rows with different fields", testOptionalFields);
 
 it("writes arrays to a vector column and rejects only invalid rows", async () => {
   const db = await createDatabase("mysql9", "CREATE TABLE t (id int PRIMARY KEY, e vector(3))");
