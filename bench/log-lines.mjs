@@ -20,7 +20,7 @@ const MESSAGES = ["Accepted publickey for deploy", "Started Session of user root
  * Endless requests, about five a second, each as a line of every format. One client in eight has IPv6, one user agent in
  * fifty has escapes, and one request in two hundred is a TLS handshake.
  * @param {number} seed
- * @returns {Generator<Record<"combined" | "syslog" | "logfmt", () => string>, never>}
+ * @returns {Generator<Record<"combined" | "syslog", () => string>, never>}
  */
 export function* logLines(seed) {
   const next = generator(seed);
@@ -46,8 +46,6 @@ export function* logLines(seed) {
           ? `${month} ${day.replace(/^0/, " ")} ${clock} web1 ${app}[${pid}]: ${text}`
           : `<${next() % 192}>1 ${time.toISOString()} web1 ${app} ${pid} - [origin ip="${client}"] ${text}`;
       },
-      logfmt: () =>
-        `time=${time.toISOString()} level=info msg=${JSON.stringify(pick(MESSAGES))} method=${method} path="${path}" status=${status} seconds=${(next() % 5000) / 1000} client=${client}`,
     };
   }
 }

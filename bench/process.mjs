@@ -2,6 +2,7 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
 import { promisify } from "node:util";
 import { here, MQ_BRIDGE } from "./paths.mjs";
 
@@ -57,6 +58,14 @@ export function routeCommand(bridge, config, name, route) {
   const isMqb = bridge !== MQ_BRIDGE;
   writeFileSync(config, JSON.stringify(isMqb ? { routes: { [name]: route } } : { [name]: route }));
   return isMqb ? [...bridge, "--config", config, "--no-ui", "--no-metrics"] : [...bridge, config, name];
+}
+
+/** When and where the processes run. */
+export function describeRun() {
+  return {
+    date: new Date().toISOString().slice(0, 10),
+    machine: `${availableParallelism()} cores (${cpus()[0].model}), Node.js ${process.versions.node}`,
+  };
 }
 
 /** The sample with the median value of `key`. */

@@ -1,12 +1,12 @@
 // `pnpm bench [--rows N] [--runs N] [--brokers NAME,…]` measures the packed CLI and writes RESULTS.md and results.svg.
 import { execFileSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
-import { availableParallelism, cpus } from "node:os";
 import { join } from "node:path";
 import { bootstrap } from "../scripts/bootstrap.mjs";
 import { withServices } from "../scripts/testing/services.mjs";
 import { parseFlags } from "./compare.mjs";
 import { CACHE, here, scratchFolder } from "./paths.mjs";
+import { describeRun } from "./process.mjs";
 import { chart, page } from "./report.mjs";
 
 /** The server that an adapter in brokers/ needs. */
@@ -36,15 +36,12 @@ exec(here("peers/install.sh"));
 exec("node", here("../scripts/pack.mjs"), join(scratch, "tarballs"), "@mqb/all");
 exec("sh", "-c", "npm init --yes && npm install --omit=peer --no-audit --no-fund ./tarballs/*.tgz");
 
-const results = {
-  date: new Date().toISOString().slice(0, 10),
-  machine: `${availableParallelism()} cores (${cpus()[0].model}), Node.js ${process.versions.node}`,
-  runs: flags.runs,
-  failed: [],
-};
+const results = { ...describeRun(), runs: flags.runs, failed: [] };
 const runs = `--runs=${flags.runs}`;
 results.jobs = section(["postgres"], "jobs.mjs", runs, `--rows=${flags.rows}`);
 results.parquet = section([], "parquet.mjs", runs, `--rows=${Math.ceil(flags.rows / 2)}`);
+results.steps = section(["postgres"], "steps.mjs", runs);
+results.failed.push(...(results.steps.failed ?? []));
 results.logs = section([], "logs.mjs", runs, `--rows=${flags.rows}`);
 results.mirror = section(["postgres"], "mirror.mjs", runs);
 results.outbox = section(["postgres"], "outbox.mjs", runs);
