@@ -1,5 +1,5 @@
 import { Message, type MessageId, type Metadata } from "@mqb/core/plugin";
-import { jsonPayload } from "@mqb/core/unstable";
+import { jsonText } from "@mqb/core/unstable";
 
 export interface JsonMessageOptions {
   /** Sets the metadata `kind`, on which `handlerByKind` dispatches. */
@@ -18,5 +18,5 @@ export function jsonMessage(value: unknown, options: JsonMessageOptions = {}): M
   const { kind, metadata = [], id } = options;
   const pairs = new Map(Symbol.iterator in metadata ? metadata : Object.entries(metadata));
   if (kind !== undefined) pairs.set("kind", kind);
-  return new Message(jsonPayload(value, "jsonMessage"), pairs, id);
+  return new Message(jsonText(value, "jsonMessage"), pairs, id);
 }

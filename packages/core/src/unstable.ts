@@ -45,7 +45,7 @@ export { coreErrors } from "./errors/errors.ts";
 export { findReceivedError, isForRequester, receivedError } from "./errors/reply-error.ts";
 export { ERROR_REPLY_KEY, parseErrorReply } from "./message/error-reply.ts";
 export { markStep } from "./errors/step.ts";
-export { describeValue, isMessage, jsonPayload, toMessage } from "./message/body.ts";
+export { describeValue, isMessage, jsonText, toMessage } from "./message/body.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
 export {

@@ -24,6 +24,8 @@ export interface SlabFields {
   writeId?(index: number, into: Uint8Array, at: number): boolean;
   /** Metadata of this one message, without `shared`. */
   metadata?(index: number): Metadata | undefined;
+  /** Returns an existing message with this payload, id and metadata, for `at`. */
+  message?(index: number): Message;
   /** See {@link MessageBatch.locate}. */
   readonly locate?: MessageBatch["locate"];
 }
@@ -175,10 +177,6 @@ class ListBatch implements MessageBatch {
   }
 }
 
-interface SelectedFields extends SlabFields {
-  message?(index: number): Message;
-}
-
 class SlabBatch implements MessageBatch, MessageSource {
   readonly unsafeSlab: Slab;
   readonly shared?: Metadata;
@@ -186,14 +184,14 @@ class SlabBatch implements MessageBatch, MessageSource {
   locate: MessageBatch["locate"];
   positions: MessageBatch["positions"];
   sourceTimeMs: number | undefined;
-  private readonly fields: SelectedFields | undefined;
+  private readonly fields: SlabFields | undefined;
   private cache: (Message | undefined)[] | undefined;
   private ids: (MessageId | undefined)[] | undefined;
   /** Generated ids for messages that have none. */
   private fresh: FreshIds | undefined;
   private bytes = -1;
 
-  constructor(slab: Slab, fields: SelectedFields | undefined, shared: Metadata | undefined) {
+  constructor(slab: Slab, fields: SlabFields | undefined, shared: Metadata | undefined) {
     if (slab.starts.length !== slab.ends.length) throw new TypeError("a slab must have as many starts as ends");
     this.unsafeSlab = slab;
     this.length = slab.starts.length;
@@ -245,7 +243,7 @@ class SlabBatch implements MessageBatch, MessageSource {
 
   /** The selection shares this batch's message objects and ids. */
   select(indices: Uint32Array): MessageBatch {
-    const fields: SelectedFields = {
+    const fields: SlabFields = {
       message: (index) => this.at(indices[index]!),
       id: (index) => this.id(indices[index]!),
       writeId: (index, into, at) => this.writeId(indices[index]!, into, at),

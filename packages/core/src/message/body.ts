@@ -7,12 +7,17 @@ export type Body = Message | Uint8Array | string | number | boolean | object;
 
 /**
  * Converts a body to a message. A bare payload inherits the id and metadata of `original`.
- * @throws Like `jsonPayload`.
+ * @throws Like `jsonText`.
  */
 export function toMessage(body: unknown, where: string, original?: Message): Message {
   if (isMessage(body)) return body;
-  const payload = typeof body === "string" || body instanceof Uint8Array ? body : jsonPayload(body, where);
+  const payload = isPayload(body) ? body : jsonText(body, where);
   return original ? original.with({ payload }) : new Message(payload);
+}
+
+/** Whether a body becomes the payload as it is. */
+export function isPayload(body: unknown): body is string | Uint8Array {
+  return typeof body === "string" || body instanceof Uint8Array;
 }
 
 /** Also true for a message of another copy of core. */
@@ -28,7 +33,7 @@ export function isMessage(value: unknown): value is Message {
  * @throws A `permanent` error for `undefined`, NaN and the infinities, and a `config` error for a type that JSON cannot
  *   represent, such as a `Map` or a promise.
  */
-export function jsonPayload(value: unknown, where: string): Buffer {
+export function jsonText(value: unknown, where: string): string {
   let text: string | undefined;
   try {
     text = stringifyExactly(value, opaqueType);
@@ -39,7 +44,7 @@ export function jsonPayload(value: unknown, where: string): Buffer {
   }
   if (value === undefined) throw coreErrors.NO_MESSAGE({ what: describeValue(value), where });
   if (text === undefined) throw coreErrors.WRONG_TYPE({ what: describeValue(value), where });
-  return Buffer.from(text);
+  return text;
 }
 
 /** Describes what application code has returned, such as `a list of 3`. */

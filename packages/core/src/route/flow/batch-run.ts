@@ -1,12 +1,13 @@
 import { sleep } from "../../contract/abort.ts";
 import { ACCEPTED } from "../../contract/disposition.ts";
 import { coreErrors } from "../../errors/errors.ts";
-import { batchOf, inheritPositions, type MessageBatch } from "../../message/batch.ts";
+import { inheritPositions, type MessageBatch } from "../../message/batch.ts";
 import { partPosition } from "../../message/parts.ts";
 import { Wakeup } from "../../util/async.ts";
 import { isSuccess, type SendOutcome, verdictAfterDeadLetter } from "../failure/interpret.ts";
 import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure } from "../handler/handler.ts";
+import { batchOfResults } from "../handler/results.ts";
 import type { Assignment } from "../state/assignment.ts";
 import type { Receipt, Turn } from "../state/in-flight.ts";
 import { SLICE_MS } from "../state/pacer.ts";
@@ -359,7 +360,7 @@ export class BatchRun {
     const indices = new Uint32Array(selected.map(({ index }) => index));
     if (!this.context.handler) return selected.length === batch.length ? batch : batch.select(indices);
 
-    const results = inheritPositions(batchOf(selected.map(({ result }) => result!)), batch, indices);
+    const results = inheritPositions(batchOfResults(selected.map(({ result }) => result!)), batch, indices);
     const { positions } = results;
     if (positions && selected.some(({ part }) => part > 0))
       results.positions = (at) => partPosition(positions(at), "handler", selected[at]!.part);

@@ -377,7 +377,7 @@ export class TaskList {
       return;
     }
 
-    const results = (task.parts ?? [task]).flatMap(({ result }) => result ?? []);
+    const results = (task.parts ?? [task]).flatMap(({ result }) => result?.detach() ?? []);
     if (results.length > 0) this.context.finishedWork?.remember(this.batch, task.index, results);
   }
 

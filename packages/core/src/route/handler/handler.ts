@@ -3,10 +3,11 @@ import type { KeyReader } from "../../contract/handler.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import { asError, isNotAttempted, kindOf } from "../../errors/mqb-error.ts";
 import type { MessageBatch } from "../../message/batch.ts";
-import { isMessage, toMessage } from "../../message/body.ts";
+import { isMessage, isPayload, jsonText, toMessage } from "../../message/body.ts";
 import { Message } from "../../message/message.ts";
 import { inheritOrigin, SOURCE_PART } from "../../message/origin.ts";
 import { PartIdentity } from "../../message/parts.ts";
+import { JsonResult } from "./results.ts";
 
 /** What the results of a handler must fit. */
 export interface ResultOptions {
@@ -29,7 +30,7 @@ export function toResults(returned: unknown, original: Message, options: ResultO
   if (returned === undefined || returned === null) return NO_RESULTS;
 
   const isSeveral = Array.isArray(returned) && returned.every(isMessage);
-  if (!isSeveral) return [inherit(toMessage(returned, "the handler", original), original, options)];
+  if (!isSeveral) return [inherit(toResult(returned, original), original, options)];
 
   const results = Array.from(returned, (entry) => inherit(toMessage(entry, "the handler"), original, options));
 
@@ -37,6 +38,11 @@ export function toResults(returned: unknown, original: Message, options: ResultO
   if (replyOnly && results.length === 0) return [original.with({ payload: "[]" })];
   if (replyOnly && results.length > 1) throw coreErrors.SEVERAL_REPLIES({ count: results.length });
   return results.length > 1 ? toParts(results, original, options) : results;
+}
+
+function toResult(returned: unknown, original: Message): Message {
+  if (isMessage(returned) || isPayload(returned)) return toMessage(returned, "the handler", original);
+  return new JsonResult(jsonText(returned, "the handler"), original);
 }
 
 function inherit(returned: Message, original: Message, { originKeys }: ResultOptions): Message {
