@@ -11,6 +11,7 @@ import { measure, medianBy, routeCommand } from "../process.mjs";
 const JSON_LINES = { file: "records.jsonl" };
 const CHARACTERS_PER_WRITE = 2 ** 20;
 const PLAIN_LOOP_RUNS = 3;
+const PLAIN_LOOP_INTERVAL_MS = 15_000;
 
 /** A run with this share of the messages is subtracted from the full one. */
 const SHORT_SHARE = 0.1;
@@ -52,16 +53,19 @@ export class Runner {
     });
   }
 
-  /** The CPU seconds that the plain loop takes for each line of `input`. */
+  /** The CPU seconds that the plain loop takes for each line of `input`. It is measured repeatedly, because a shared machine's speed drifts. */
   async plainLoop(input, count) {
-    if (!this.#plainLoops.has(input.name)) {
-      const { cpu } = await costPerMessage(count, Math.max(PLAIN_LOOP_RUNS, this.#options.runs), (length) => {
+    const samples = this.#plainLoops.get(input.name) ?? [];
+    this.#plainLoops.set(input.name, samples);
+
+    while (samples.length < PLAIN_LOOP_RUNS || performance.now() - samples.at(-1).time > PLAIN_LOOP_INTERVAL_MS) {
+      const { cpu } = await costPerMessage(count, 1, (length) => {
         const files = [this.#generate(input, length), join(this.#options.scratch, "plain.jsonl")];
         return measure([process.execPath, here("steps/plain-loop.mjs"), ...files]);
       });
-      this.#plainLoops.set(input.name, cpu);
+      samples.push({ cpu, time: performance.now() });
     }
-    return this.#plainLoops.get(input.name);
+    return medianBy("cpu", samples.slice(-PLAIN_LOOP_RUNS)).cpu;
   }
 
   /** Returns the path of a file with the first `count` lines of `input`. */
