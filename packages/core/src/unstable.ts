@@ -46,6 +46,14 @@ export { findReceivedError, isForRequester, receivedError } from "./errors/reply
 export { ERROR_REPLY_KEY, parseErrorReply } from "./message/error-reply.ts";
 export { markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonText, toMessage } from "./message/body.ts";
+export {
+  avroSchemaOf,
+  hasPayloadOrigins,
+  type OriginFinder,
+  type PayloadOrigin,
+  payloadOrigin,
+  setPayloadOrigins,
+} from "./message/payload-origin.ts";
 export { createBackoff } from "./route/reconnect.ts";
 export { type DeadLetterOptions, DeadLetterWriter } from "./route/failure/dead-letters.ts";
 export {

@@ -75,7 +75,7 @@ export {
   type PayloadOrigin,
   payloadOrigin,
   setPayloadOrigins,
-} from "./metadata/payload-origin.ts";
+} from "@mqb/core/unstable";
 
 // Credentials in headers, metadata and text.
 export { findTokens, isCredentialName, isSecretName, maskTokens, stripCredentials } from "@mqb/core/plugin";

@@ -4,6 +4,7 @@ import type { Handler } from "../../src/contract/handler.ts";
 import type { MessageBatch } from "../../src/message/batch.ts";
 import { jsonText } from "../../src/message/body.ts";
 import type { Message } from "../../src/message/message.ts";
+import { avroSchemaOf, setPayloadOrigins } from "../../src/message/payload-origin.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { harness } from "../fakes/harness.ts";
 import { FakePublisher, type Send } from "../fakes/publisher.ts";
@@ -56,6 +57,13 @@ describe("the results of a handler", () => {
     const payload = Buffer.alloc(9 * 1024 * 1024, "x");
     const [batch] = await sentBatches(() => payload, ["a", "b"]);
     expect(batch!.payload(1) === payload).toBe(true);
+  });
+
+  it("are not copied if that would lose what they were decoded from", async () => {
+    const payload = Uint8Array.of(0x31);
+    setPayloadOrigins(payload.buffer, () => ({ avro: "schema" }));
+    const [batch] = await sentBatches(() => payload, ["a", "b"]);
+    expect(avroSchemaOf(batch!.payload(1))).toBe("schema");
   });
 
   it("are the same objects when a send is repeated", async () => {

@@ -7,8 +7,7 @@ import {
   type Metadata,
   type Slab,
 } from "@mqb/core/plugin";
-import { slabBatch } from "@mqb/core/unstable";
-import { hasPayloadOrigins } from "../metadata/payload-origin.ts";
+import { hasPayloadOrigins, slabBatch } from "@mqb/core/unstable";
 
 /**
  * Concatenates batches. Slab-backed batches are copied into one slab, which lets a sink write them in one call and

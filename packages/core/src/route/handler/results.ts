@@ -1,6 +1,7 @@
 import { batchOf, fieldsFrom, type MessageBatch, slabBatch } from "../../message/batch.ts";
 import { GrowingBuffer } from "../../message/buffers.ts";
 import { Message } from "../../message/message.ts";
+import { hasPayloadOrigins } from "../../message/payload-origin.ts";
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -32,7 +33,7 @@ export class JsonResult extends Message {
 export function batchOfResults(results: readonly Message[]): MessageBatch {
   const list = batchOf(results);
   const size = results.reduce((sum, result) => sum + contentOf(result).length, 0);
-  if (results.length < 2 || size > MAX_SLAB_BYTES) return list;
+  if (results.length < 2 || size > MAX_SLAB_BYTES || results.some(hasOrigin)) return list;
 
   const out = new GrowingBuffer(Math.ceil(size * HEADROOM));
   const starts = new Uint32Array(results.length);
@@ -53,6 +54,11 @@ export function batchOfResults(results: readonly Message[]): MessageBatch {
 
   // Keep the message objects, because an output step recognizes a retried message by its identity.
   return slabBatch(slab, { ...fieldsFrom(list), message: (index) => list.at(index) });
+}
+
+/** A copy of a decoded payload would not know the Avro or Protobuf that it came from. */
+function hasOrigin(result: Message): boolean {
+  return !(result instanceof JsonResult) && hasPayloadOrigins(result.payload.buffer);
 }
 
 /** Returns compact JSON, or any bytes. */

@@ -3,7 +3,7 @@
  * forge it and it is lost when a payload is replaced.
  */
 
-/** Registered, because plugins can load different copies of the SDK. */
+/** Registered, because plugins can load different copies of core. */
 const ORIGINS = Symbol.for("mqb.payload_origins");
 
 /** A decoder may record more for its own use. */
