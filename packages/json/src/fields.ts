@@ -1,4 +1,12 @@
-import { MAX_JSON_DEPTH, scanJsonString, scanJsonValue, skipJsonWhitespace } from "@mqb/kernel";
+import {
+  hashBytes,
+  type KeySlot,
+  keySlots,
+  MAX_JSON_DEPTH,
+  scanJsonString,
+  scanJsonValue,
+  skipJsonWhitespace,
+} from "@mqb/kernel";
 import type { FieldPath } from "./path.ts";
 import { readString } from "./read.ts";
 
@@ -28,9 +36,9 @@ export function compileFields(paths: readonly FieldPath[]): FieldFinder {
 
 /** A node of the path trie: its child keys and indices, and the paths that end here. */
 interface TrieNode {
-  readonly names: string[];
-  readonly encodedNames: Buffer[];
-  readonly children: TrieNode[];
+  readonly children: Map<string, TrieNode>;
+  /** The children again, as a hash table of their keys' bytes. */
+  slots: readonly (KeySlot<TrieNode> | undefined)[];
   readonly positions: Map<number, TrieNode>;
   readonly endingPaths: number[];
   /** The paths that end at this node or a descendant. */
@@ -83,7 +91,7 @@ class Finder implements FieldFinder {
     const bytes = this.#bytes;
     const first = at < this.#end ? bytes[at]! : 0;
     let end: number;
-    if (first === OPEN_OBJECT && node.encodedNames.length > 0) end = this.#members(at + 1, node);
+    if (first === OPEN_OBJECT && node.children.size > 0) end = this.#members(at + 1, node);
     else if (first === OPEN_ARRAY && node.positions.size > 0) end = this.#items(at + 1, node);
     else end = scanJsonValue(bytes, at, this.#end, this.#stack);
     const { endingPaths } = node;
@@ -110,12 +118,10 @@ class Finder implements FieldFinder {
       const plain = bytes[close] === QUOTE;
       if (!plain) close = scanJsonString(bytes, close, end);
       if (close < 0) return -1;
-      const keyIndex = plain
-        ? indexOfKey(node, bytes, at + 1, close)
-        : node.names.indexOf(readString(bytes, at, close + 1));
+      const child = plain ? findChild(node, bytes, at + 1, close) : node.children.get(readString(bytes, at, close + 1));
       at = skipJsonWhitespace(bytes, close + 1, end);
       if (at >= end || bytes[at] !== COLON) return -1;
-      at = this.#child(skipJsonWhitespace(bytes, at + 1, end), keyIndex < 0 ? undefined : node.children[keyIndex]);
+      at = this.#child(skipJsonWhitespace(bytes, at + 1, end), child);
       if (at < 0) return -1;
       at = skipJsonWhitespace(bytes, at, end);
       if (at >= end) return -1;
@@ -149,16 +155,18 @@ class Finder implements FieldFinder {
   }
 }
 
-function indexOfKey(node: TrieNode, bytes: Uint8Array, start: number, end: number): number {
+function findChild({ slots }: TrieNode, bytes: Uint8Array, start: number, end: number): TrieNode | undefined {
   const length = end - start;
-  const { encodedNames } = node;
-  next: for (let i = 0; i < encodedNames.length; i++) {
-    const key = encodedNames[i]!;
+  const mask = slots.length - 1;
+  next: for (let probe = hashBytes(bytes, start, end); ; probe++) {
+    const slot = slots[probe & mask];
+    if (slot === undefined) return undefined;
+
+    const { key } = slot;
     if (key.length !== length) continue;
     for (let at = 0; at < length; at++) if (key[at] !== bytes[start + at]) continue next;
-    return i;
+    return slot.value;
   }
-  return -1;
 }
 
 /** The `FieldKind` of a value that starts with this byte. */
@@ -174,7 +182,13 @@ export function kindOf(first: number): number {
 function buildTrie(paths: readonly FieldPath[]): TrieNode {
   const first = createNode();
   for (const [index, path] of paths.entries()) insert(first, path, index);
+  fillSlots(first);
   return first;
+}
+
+function fillSlots(node: TrieNode): void {
+  node.slots = keySlots(node.children);
+  for (const child of [...node.children.values(), ...node.positions.values()]) fillSlots(child);
 }
 
 function insert(node: TrieNode, [step, ...rest]: FieldPath, index: number): void {
@@ -189,12 +203,8 @@ function insert(node: TrieNode, [step, ...rest]: FieldPath, index: number): void
 }
 
 function childForKey(node: TrieNode, key: string): TrieNode {
-  const at = node.names.indexOf(key);
-  if (at >= 0) return node.children[at]!;
-  const child = createNode();
-  node.names.push(key);
-  node.encodedNames.push(Buffer.from(key));
-  node.children.push(child);
+  const child = node.children.get(key) ?? createNode();
+  node.children.set(key, child);
   return child;
 }
 
@@ -205,5 +215,5 @@ function childForIndex(node: TrieNode, position: number): TrieNode {
 }
 
 function createNode(): TrieNode {
-  return { names: [], encodedNames: [], children: [], positions: new Map(), endingPaths: [], descendantPaths: [] };
+  return { children: new Map(), slots: [], positions: new Map(), endingPaths: [], descendantPaths: [] };
 }

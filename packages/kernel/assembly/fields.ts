@@ -5,8 +5,8 @@ import { MALFORMED, MAX_DEPTH, scanString, scanValue, TOO_DEEP } from "./json";
 import { BACKSLASH, QUOTE, STRIDE } from "./layout";
 import { plainNumber } from "./plain-number";
 
-// Byte offsets in a trie node: the counts of keys, ending paths and descendant paths, and the last document visited.
-const KEY_COUNT: usize = 0;
+// Byte offsets in a trie node: the counts of key slots, ending paths and descendant paths, and the last document visited.
+const SLOT_COUNT: usize = 0;
 const ENDING_COUNT: usize = 4;
 const DESCENDANT_COUNT: usize = 8;
 const LAST_DOCUMENT: usize = 12;
@@ -17,8 +17,9 @@ const CACHE_ENTRY_SIZE: usize = 16;
 const CACHE_END: usize = CACHE + 32 * CACHE_ENTRY_SIZE;
 // An empty sentinel entry follows.
 const HEADER_SIZE: usize = CACHE_END + CACHE_ENTRY_SIZE;
-// Each key has an address, a length and a child node. The path indices follow the keys.
-const KEY_SIZE: usize = 12;
+// The hash table of src/key-slots.ts. A slot has the address and length of a key, and a child node, which is 0 if the
+// slot is empty. The path indices follow the slots.
+const SLOT_SIZE: usize = 12;
 
 const WHITESPACE: u32 = 8;
 const REPEATED: u32 = 16;
@@ -114,7 +115,7 @@ function skip(p: usize, end: usize): usize {
 // @ts-ignore: decorator
 @inline
 function recordValue(p: usize, valueEnd: usize, node: usize): void {
-  let path = node + HEADER_SIZE + load<u32>(node, KEY_COUNT) * KEY_SIZE;
+  let path = node + HEADER_SIZE + load<u32>(node, SLOT_COUNT) * SLOT_SIZE;
   for (let remaining = load<u32>(node, ENDING_COUNT); remaining > 0; remaining--, path += 4) {
     const at: usize = load<u32>(path);
     store<u8>(kinds + at, <u8>kindOf(load<u8>(p)));
@@ -127,7 +128,7 @@ function value(p: usize, end: usize, node: usize): usize {
   const first: u32 = p < end ? load<u8>(p) : 0;
   escapes = 0;
   const valueEnd =
-    first == 123 && load<u32>(node, KEY_COUNT) > 0 ? members(p, end, node) : skip(p, end);
+    first == 123 && load<u32>(node, SLOT_COUNT) > 0 ? members(p, end, node) : skip(p, end);
   if (valueEnd == MALFORMED) return valueEnd;
   recordValue(p, valueEnd, node);
   if (first == QUOTE) flags |= escapes;
@@ -144,7 +145,7 @@ function enter(node: usize): void {
 
 function clearResults(node: usize): void {
   flags |= REPEATED;
-  let path = node + HEADER_SIZE + load<u32>(node, KEY_COUNT) * KEY_SIZE + 4 * load<u32>(node, ENDING_COUNT);
+  let path = node + HEADER_SIZE + load<u32>(node, SLOT_COUNT) * SLOT_SIZE + 4 * load<u32>(node, ENDING_COUNT);
   for (let remaining = load<u32>(node, DESCENDANT_COUNT); remaining > 0; remaining--, path += 4) store<u8>(kinds + load<u32>(path), 0);
 }
 
@@ -230,11 +231,18 @@ function hasEscape(p: usize, end: usize): bool {
 // @ts-ignore: decorator
 @inline
 function childNode(key: usize, length: u32, node: usize): usize {
-  let at = node + HEADER_SIZE;
-  for (let remaining = load<u32>(node, KEY_COUNT); remaining > 0; remaining--, at += KEY_SIZE) {
-    if (load<u32>(at, 4) == length && bytesEqual(key, load<u32>(at), length)) return load<u32>(at, 8);
+  let hash: u32 = 0x811c9dc5;
+  for (let i: u32 = 0; i < length; i++) hash = (hash ^ <u32>load<u8>(key + i)) * 0x01000193;
+
+  const lastSlot = load<u32>(node, SLOT_COUNT) - 1;
+  let probe = hash ^ (hash >> 16);
+  let child: usize;
+  while (true) {
+    const slot = node + HEADER_SIZE + (probe++ & lastSlot) * SLOT_SIZE;
+    child = load<u32>(slot, 8);
+    if (child == 0 || (load<u32>(slot, 4) == length && bytesEqual(key, load<u32>(slot), length))) break;
   }
-  return 0;
+  return child;
 }
 
 // Parses the fields of `remaining` paths in `slots` as doubles, or NaN. A separate pass, because branch mispredictions would

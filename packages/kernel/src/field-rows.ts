@@ -1,5 +1,6 @@
 import type { Arena } from "./arena.ts";
 import { arenaOf, type Engine } from "./engine.ts";
+import { keySlots } from "./key-slots.ts";
 import { loadRanges, type Ranges, RUN_BYTES, shiftOf } from "./ranges.ts";
 
 /**
@@ -24,7 +25,7 @@ export const FIELD_FLAGS = { whitespace: 8, repeated: 16, escapes: 32 } as const
 export const UNSUPPORTED_DOCUMENT = 255;
 
 const HEADER_WORDS = 4 + 33 * 4;
-const KEY_WORDS = 3;
+const SLOT_WORDS = 3;
 /** Bounds the recursion, which is one call per path segment. */
 const MAX_PATH_SEGMENTS = 64;
 
@@ -132,25 +133,28 @@ function tableOf(paths: readonly (readonly string[])[], numbers: readonly number
     node.descendantPaths.push(index);
     node.endingPaths.push(index);
   }
+  const tables = nodes.map(({ children }) => keySlots(children));
   let size = base;
-  for (const node of nodes) {
+  for (const [index, node] of nodes.entries()) {
     node.at = size;
-    size += 4 * (HEADER_WORDS + KEY_WORDS * node.children.size + node.endingPaths.length + node.descendantPaths.length);
+    size +=
+      4 * (HEADER_WORDS + SLOT_WORDS * tables[index]!.length + node.endingPaths.length + node.descendantPaths.length);
   }
   const keys: Buffer[] = [];
   const words: number[] = [...numbers];
-  for (const { children, endingPaths, descendantPaths } of nodes) {
+  for (const [index, { endingPaths, descendantPaths }] of nodes.entries()) {
+    const slots = tables[index]!;
     words.push(
-      children.size,
+      slots.length,
       endingPaths.length,
       descendantPaths.length,
       ...new Array<number>(HEADER_WORDS - 3).fill(0),
     );
-    for (const [key, { at }] of children) {
-      const bytes = Buffer.from(key);
-      words.push(size, bytes.length, at);
-      keys.push(bytes);
-      size += bytes.length;
+    for (const slot of slots) {
+      words.push(size, slot?.key.length ?? 0, slot?.value.at ?? 0);
+      if (!slot) continue;
+      keys.push(slot.key);
+      size += slot.key.length;
     }
     words.push(...endingPaths, ...descendantPaths);
   }

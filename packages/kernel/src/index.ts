@@ -28,6 +28,7 @@ export {
   type JsonToCsvOptions,
 } from "./json-to-csv.ts";
 export { isKernelBuffer, releaseKernelBuffer, takeKernelBuffer } from "./kernel-buffers.ts";
+export { hashBytes, type KeySlot, keySlots } from "./key-slots.ts";
 export { ESCAPES as JSON_ESCAPES, writeEscape as writeJsonEscape } from "./loops/escape.ts";
 export {
   MAX_DEPTH as MAX_JSON_DEPTH,
