@@ -1,162 +1,183 @@
-import { type BatchFields, type JsonObject, type JsonValue, readString } from "@mqb/json";
+import { FieldKind, type JsonIndex, writeCompact } from "@mqb/json";
 import { readFloat } from "@mqb/sdk/tables";
-import type { ColumnSource, SchemaElement } from "hyparquet-writer";
-import { Cell } from "./cell.ts";
-import { type FieldType, isScalar } from "./field-type.ts";
-import { leafOf } from "./leaf.ts";
-import type { PlainReader } from "./plain-values.ts";
+import { GrowingBuffer } from "@mqb/sdk/unstable";
+import type { ScalarType } from "./field-type.ts";
+import { type Leaf, leafOf, type PhysicalValue } from "./leaf.ts";
+import { readPlain } from "./nodes.ts";
 
-const SAMPLE_SIZE = 1000;
+/** The length that precedes each value of variable width. */
+export const LENGTH_BYTES = 4;
+
 const BACKSLASH = 0x5c;
-/** The prototype of converted structs. It has no `__proto__` accessor, and unlike `null` it keeps objects compact. */
-const NO_MEMBERS: object = Object.create(null) as object;
+const INITIAL_LEVELS = 32;
+const WIDTHS: Readonly<Record<string, number>> = { BOOLEAN: 1, INT32: 4, FLOAT: 4, INT64: 8, DOUBLE: 8 };
 
-type Converter = (value: JsonValue) => unknown;
+/** Where a field is in the schema. */
+export interface Position {
+  readonly path: readonly string[];
+  /** The greatest levels. */
+  readonly definition: number;
+  readonly repetition: number;
+}
 
-/** The rows of one row group. */
-export interface ScannedRows {
-  /** Has scanned the rows, which are all in one buffer. */
-  readonly finder: BatchFields;
+/** The memory that the columns of a row group have filled. */
+export interface Usage {
+  bytes: number;
+}
+
+/** The values of a column in Parquet's plain encoding, except that a boolean takes a byte. */
+export interface PlainValues {
+  readonly bytes: Buffer;
+  readonly view: DataView;
   readonly count: number;
+  /** The bytes of each value, or 0 if each begins with its length. */
+  readonly width: number;
 }
 
-/** Converts one column to the input of the Parquet library. The schema has already ensured that its values fit. */
-export class Column {
-  /** The column and its descendants, depth first. */
-  readonly elements: readonly SchemaElement[];
-  private readonly name: string;
-  private readonly field: number;
-  private readonly isText: boolean;
-  private readonly read: PlainReader | undefined;
-  private readonly convert: Converter;
+/** Returns the offset after the value at `start`. */
+export function valueEnd({ view, width }: PlainValues, start: number): number {
+  return start + (width > 0 ? width : LENGTH_BYTES + view.getUint32(start, true));
+}
 
-  /** @param field The index of its path in the finder. */
-  constructor(name: string, type: FieldType, field: number) {
-    this.name = name;
-    this.field = field;
-    this.elements = elementsOf(name, type);
-    this.isText = type.kind === "string";
-    this.read = isScalar(type) ? leafOf(type).read : undefined;
-    this.convert = converterOf(type);
+/** Collects the levels and values of one scalar field for a row group. */
+export class Column implements Position {
+  readonly path: readonly string[];
+  readonly definition: number;
+  readonly repetition: number;
+  readonly element: Leaf["element"];
+  readonly takesEmptyString: boolean;
+  /** The number of values and nulls. */
+  entries = 0;
+  /** Only the first `entries` are set. Repetition levels are kept only within a list. */
+  definitions: Uint16Array = new Uint16Array(INITIAL_LEVELS);
+  repetitions: Uint16Array = new Uint16Array(INITIAL_LEVELS);
+  private count = 0;
+  private readonly kind: ScalarType["kind"];
+  private readonly width: number;
+  private readonly read: Leaf["read"];
+  private readonly convert: Leaf["convert"];
+  private readonly usage: Usage;
+  private readonly out = new GrowingBuffer();
+  /** The view of `viewed`, which `out` replaces when it grows. */
+  private view: DataView = viewOf(this.out.bytes);
+  private viewed = this.out.bytes;
+
+  constructor(type: ScalarType, { path, definition, repetition }: Position, usage: Usage) {
+    const { element, read, convert } = leafOf(type);
+    this.path = path;
+    this.definition = definition;
+    this.repetition = repetition;
+    this.element = element;
+    this.takesEmptyString = element.type === "BYTE_ARRAY";
+    this.kind = type.kind;
+    this.width = element.type_length ?? WIDTHS[element.type!] ?? 0;
+    this.read = read;
+    // The schema has compared the digits already.
+    this.convert = element.type === "DOUBLE" ? readFloat : convert;
+    this.usage = usage;
   }
 
-  /** The values are converted when the library reaches the column, so that only one column is in memory. */
-  source(rows: ScannedRows): ColumnSource {
-    const { name, read, convert } = this;
-    if (this.isText) return this.textSource(rows);
+  get values(): PlainValues {
+    const bytes = this.out.written();
+    return { bytes, view: viewOf(bytes), count: this.count, width: this.width };
+  }
 
-    if (this.elements.some(({ type }) => type === "DOUBLE" || type === "FLOAT")) {
-      const data = this.values(rows, read, convert);
-      // The library's dictionaries do not distinguish 0 from -0.
-      return data.some(hasNegativeZero) ? { name, data, encoding: "PLAIN" } : { name, data };
+  add(row: JsonIndex, node: number, repetition: number): void {
+    const { out } = this;
+    const start = out.length;
+    if (this.width > 0) this.addFixed(readPlain(row, node, this.read) ?? this.convert(row.value(node)));
+    else {
+      out.reserve(LENGTH_BYTES);
+      out.length += LENGTH_BYTES;
+      this.addBytes(row, node);
+      this.currentView().setUint32(start, out.length - start - LENGTH_BYTES, true);
     }
-    return withLazyData({ name }, () => this.values(rows, read, convert));
+
+    this.count++;
+    this.usage.bytes += out.length - start;
+    this.addLevels(this.definition, repetition);
   }
 
-  private textSource(rows: ScannedRows): ColumnSource {
-    const { name, convert } = this;
-    const step = Math.ceil(rows.count / SAMPLE_SIZE);
-    const sample = this.values(rows, repeatedText(), convert, step).filter((text) => text !== null);
-    if (new Set(sample).size < 0.95 * sample.length)
-      return withLazyData({ name, encoding: "RLE_DICTIONARY" }, () => this.values(rows, repeatedText(), convert));
-
-    // Given strings, the library would allocate an `ArrayBuffer` for each.
-    const toBytes: Converter = (value) => Buffer.from(convert(value) as string);
-    return withLazyData({ name, encoding: "PLAIN" }, () => this.values(rows, textViews(rows.finder.bytes), toBytes));
+  addNull(definition: number, repetition: number): void {
+    this.addLevels(definition, repetition);
   }
 
-  private values(
-    { finder, count }: ScannedRows,
-    read: PlainReader | undefined,
-    convert: Converter,
-    step = 1,
-  ): unknown[] {
-    const cell = new Cell();
-    const values = new Array<unknown>(Math.ceil(count / step));
-    for (let index = 0; index < values.length; index++) {
-      finder.at(index * step);
-      values[index] = cell.select(finder, this.field) ? (cell.read(read) ?? convert(cell.parse())) : null;
+  clear(): void {
+    this.entries = 0;
+    this.count = 0;
+    this.out.length = 0;
+  }
+
+  private addLevels(definition: number, repetition: number): void {
+    const entry = this.entries++;
+    if (entry === this.definitions.length) {
+      this.definitions = doubled(this.definitions);
+      if (this.repetition > 0) this.repetitions = doubled(this.repetitions);
     }
-    return values;
+
+    this.definitions[entry] = definition;
+    if (this.repetition > 0) this.repetitions[entry] = repetition;
+    this.usage.bytes += Uint16Array.BYTES_PER_ELEMENT;
+  }
+
+  private addBytes(row: JsonIndex, node: number): void {
+    const { out } = this;
+    if (this.kind === "json") writeCompact(row, node, out);
+    else if (this.kind === "binary") out.put(this.convert(row.value(node)) as Uint8Array);
+    else if (row.kind(node) !== FieldKind.string) out.copy(row.bytes, row.start(node), row.end(node));
+    else if (hasEscape(row, node)) out.text(row.string(node));
+    else out.copy(row.bytes, row.start(node) + 1, row.end(node) - 1);
+  }
+
+  private addFixed(value: PhysicalValue): void {
+    const { out } = this;
+    const bytes = out.reserve(this.width);
+    const view = this.currentView();
+    const at = out.length;
+    out.length = at + this.width;
+
+    const { type } = this.element;
+    if (typeof value === "number") {
+      if (type === "INT64") {
+        view.setInt32(at, value | 0, true);
+        view.setInt32(at + 4, Math.floor(value / 2 ** 32), true);
+      } else if (type === "DOUBLE") view.setFloat64(at, value, true);
+      else if (type === "FLOAT") view.setFloat32(at, value, true);
+      else view.setInt32(at, value, true);
+    } else if (typeof value === "boolean") bytes[at] = value ? 1 : 0;
+    else if (typeof value !== "bigint") bytes.set(value as Uint8Array, at);
+    else if (type === "INT64") view.setBigInt64(at, value, true);
+    else {
+      // A decimal is big-endian.
+      view.setBigInt64(at, value >> 64n);
+      view.setBigInt64(at + 8, value);
+    }
+  }
+
+  private currentView(): DataView {
+    if (this.viewed !== this.out.bytes) {
+      this.viewed = this.out.bytes;
+      this.view = viewOf(this.viewed);
+    }
+    return this.view;
   }
 }
 
-function withLazyData(source: Omit<ColumnSource, "data">, values: () => unknown[]): ColumnSource {
-  return {
-    ...source,
-    get data() {
-      return values();
-    },
-  };
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Returns a reader of the strings in one buffer that decodes a repeated string only once. */
-function repeatedText(): PlainReader<string> {
-  const byHash = new Map<number, { readonly start: number; readonly length: number; readonly text: string }>();
-  return (bytes, start, end) => {
-    let hash = 0;
-    for (let at = start; at < end; at++) hash = (Math.imul(hash, 31) + bytes[at]!) & 0x3fff_ffff;
-
-    const length = end - start;
-    const known = byHash.get(hash);
-    if (known?.length === length && areEqual(bytes, known.start, start, length)) return known.text;
-    const text = readString(bytes, start - 1, end + 1);
-    byHash.set(hash, { start, length, text });
-    return text;
-  };
+function doubled(levels: Uint16Array): Uint16Array {
+  const larger = new Uint16Array(2 * levels.length);
+  larger.set(levels);
+  return larger;
 }
 
-function areEqual(bytes: Buffer, first: number, second: number, length: number): boolean {
-  for (let at = 0; at < length; at++) if (bytes[first + at] !== bytes[second + at]) return false;
-  return true;
-}
+function hasEscape(row: JsonIndex, string: number): boolean {
+  if (row.isPlain(string)) return false;
 
-/** Returns a reader of the strings in this buffer that have no escapes. */
-function textViews({ buffer, byteOffset }: Buffer): PlainReader<Uint8Array> {
-  return (bytes, start, end) => {
-    for (let at = start; at < end; at++) if (bytes[at] === BACKSLASH) return undefined;
-    return new Uint8Array(buffer, byteOffset + start, end - start);
-  };
-}
-
-function elementsOf(name: string, type: FieldType): SchemaElement[] {
-  const element = { name, repetition_type: "OPTIONAL" } as const;
-  if (isScalar(type)) return [{ ...element, ...leafOf(type).element }];
-  if (type.kind === "struct") {
-    const descendants = [...type.fields].flatMap(([key, inner]) => elementsOf(key, inner));
-    return [{ ...element, num_children: type.fields.size }, ...descendants];
-  }
-  return [
-    { ...element, converted_type: "LIST", num_children: 1 },
-    { name: "list", repetition_type: "REPEATED", num_children: 1 },
-    ...elementsOf("element", type.element),
-  ];
-}
-
-function converterOf(type: FieldType): Converter {
-  const convert = valueConverter(type);
-  // Other types accept an empty string only as an empty CSV cell.
-  const hasEmptyValue = type.kind === "string" || type.kind === "json" || type.kind === "binary";
-  return (value) => (value === null || (value === "" && !hasEmptyValue) ? null : convert(value));
-}
-
-function valueConverter(type: FieldType): Converter {
-  if (type.kind === "float" && type.bits === 64) return readFloat;
-  if (isScalar(type)) return leafOf(type).convert;
-  if (type.kind === "array") {
-    const item = converterOf(type.element);
-    return (value) => (value as readonly JsonValue[]).map(item);
-  }
-
-  const members = new Map(Array.from(type.fields, ([name, inner]) => [name, converterOf(inner)]));
-  return (value) => {
-    const struct = Object.create(NO_MEMBERS) as Record<string, unknown>;
-    for (const [name, member] of value as JsonObject) struct[name] = members.get(name)?.(member);
-    return struct;
-  };
-}
-
-function hasNegativeZero(value: unknown): boolean {
-  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return Object.is(value, -0);
-  return (Array.isArray(value) ? value : Object.values(value)).some(hasNegativeZero);
+  const { bytes } = row;
+  const end = row.end(string);
+  for (let at = row.start(string); at < end; at++) if (bytes[at] === BACKSLASH) return true;
+  return false;
 }

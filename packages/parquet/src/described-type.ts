@@ -1,6 +1,5 @@
-import type { JsonValue } from "@mqb/json";
+import type { JsonIndex, JsonValue } from "@mqb/json";
 import { InvalidValue, readDecimal } from "@mqb/sdk/tables";
-import type { Cell } from "./cell.ts";
 import { isNumeric, isUnboundedDecimal, MAX_PRECISION, type ScalarType, typeName, widerType } from "./field-type.ts";
 import { isEmptyCell, type Origin, openDecimal, Scalar, typeOfValue } from "./scalar.ts";
 
@@ -18,6 +17,10 @@ export class DescribedType {
     if (type.kind === "timestamp" && type.precision < 9) this.nanoseconds = new Scalar({ ...type, precision: 9 });
   }
 
+  get isInteger(): boolean {
+    return this.scalar?.type.kind === "integer";
+  }
+
   /** Widens a number for another description. Otherwise the type stays, and the values decide. */
   widen(other: ScalarType, hasValues: boolean): void {
     const type = this.scalar?.type;
@@ -31,15 +34,13 @@ export class DescribedType {
     this.scalar = new Scalar(widerType(known, other) ?? type);
   }
 
-  acceptsCell(cell: Cell, origin: Origin): boolean {
-    return this.scalar?.fitsPlainly(cell, origin) === true || this.accepts(cell.parse(), origin);
-  }
+  accepts(row: JsonIndex, node: number, origin: Origin): boolean {
+    if (!this.scalar) return isEmptyCell(row, node, origin.rule) || this.addDigits(row.value(node), origin);
+    // A plain timestamp is within the range of nanoseconds.
+    if (this.scalar.fitsPlainly(row, node, origin)) return true;
 
-  accepts(value: JsonValue, origin: Origin): boolean {
-    if (!this.scalar) return isEmptyCell(value, origin.rule) || this.addDigits(value, origin);
-
-    if (this.nanoseconds?.misfit(value, origin)) this.nanoseconds = undefined;
-    if (!this.scalar.misfit(value, origin)) return true;
+    if (this.nanoseconds?.misfit(row, node, origin)) this.nanoseconds = undefined;
+    if (!this.scalar.misfit(row, node, origin)) return true;
     if (!this.nanoseconds) return false;
     this.scalar = this.nanoseconds;
     this.nanoseconds = undefined;

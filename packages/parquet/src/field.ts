@@ -1,6 +1,5 @@
-import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb/json";
+import { FieldKind, type JsonIndex, type JsonObject, type JsonValue, NO_NODE } from "@mqb/json";
 import { InvalidValue } from "@mqb/sdk/tables";
-import type { Cell } from "./cell.ts";
 import {
   type Fields,
   type FieldType,
@@ -13,6 +12,7 @@ import {
   widerType,
 } from "./field-type.ts";
 import { LONE_SURROGATE } from "./leaf.ts";
+import { isNull } from "./nodes.ts";
 import {
   exceedsDouble,
   isEmptyCell,
@@ -24,9 +24,10 @@ import {
   typeOfValue,
   withinValue,
 } from "./scalar.ts";
-import { isMemberName, MAX_KEYS, Shape, shapeIn, typesOf } from "./shape.ts";
+import { isMemberName, MAX_KEYS, Shape, typesOf } from "./shape.ts";
 
 const MAX_COLUMNS = 4096;
+const NO_NAMES: readonly string[] = [];
 
 /** A value does not fit the type of its field. */
 export class Misfit extends InvalidValue {
@@ -65,9 +66,9 @@ export interface Field {
   /** Fixes the types of the pending struct fields and list items. */
   fix(isFinal: boolean): void;
   /** Checks a value other than null against the declared types, without changing anything. @throws A `Misfit`. */
-  check(value: JsonValue, origin: Origin): void;
+  check(row: JsonIndex, node: number, origin: Origin): void;
   /** Adapts the type to a checked value other than null. Returns `undefined` if all of the value fits then. */
-  add(value: JsonValue, origin: Origin): Split | undefined;
+  add(row: JsonIndex, node: number, origin: Origin): Split | undefined;
 }
 
 function createField(type: FieldType, path: string, owner: Owner): Field {
@@ -81,7 +82,7 @@ function rescue(field: Field, owner: Owner, value: JsonValue): Split {
   return { kept: null, rescued: value };
 }
 
-export class LeafField implements Field {
+class LeafField implements Field {
   readonly path: string;
   private isDeclared = false;
   private readonly owner: Owner;
@@ -104,34 +105,24 @@ export class LeafField implements Field {
 
   fix(): void {}
 
-  check(value: JsonValue, origin: Origin): void {
-    const reason = this.isDeclared ? this.scalar.misfit(value, origin) : undefined;
-    if (reason) throw new Misfit(this, reason, value);
+  check(row: JsonIndex, node: number, origin: Origin): void {
+    const reason = this.isDeclared ? this.scalar.misfit(row, node, origin) : undefined;
+    if (reason) throw new Misfit(this, reason, row.value(node));
   }
 
-  add(value: JsonValue, origin: Origin): Split | undefined {
-    const fits = this.isDeclared || !this.scalar.misfit(value, origin) || this.widen(value, origin);
-    if (!fits) return rescue(this, this.owner, value);
+  add(row: JsonIndex, node: number, origin: Origin): Split | undefined {
+    const fits = this.isDeclared || !this.scalar.misfit(row, node, origin) || this.widen(row, node, origin);
+    if (!fits) return rescue(this, this.owner, row.value(node));
 
     const type = this.type();
-    if (type.kind === "integer" && this.isFirstLarge(value)) this.extend({ ...type, isLarge: true }, false);
+    if (type.kind === "integer" && !type.isLarge && exceedsDouble(row, node))
+      this.extend({ ...type, isLarge: true }, false);
     return undefined;
   }
 
-  /** Whether a scalar with valid Unicode fits without any change to the type. */
-  fits(cell: Cell, origin: Origin): boolean {
-    if (this.scalar.fitsPlainly(cell, origin)) return true;
-    const value = cell.parse();
-    return !this.scalar.misfit(value, origin) && !this.isFirstLarge(value);
-  }
-
-  private isFirstLarge(value: JsonValue): boolean {
-    const type = this.type();
-    return type.kind === "integer" && !type.isLarge && exceedsDouble(value);
-  }
-
   /** Looks for a numeric type that holds both the value and all earlier ones. */
-  private widen(value: JsonValue, origin: Origin): boolean {
+  private widen(row: JsonIndex, node: number, origin: Origin): boolean {
+    const value = row.value(node);
     const current = this.type();
     const { type: described, rule } = origin;
     const needed = described && isScalar(described) && isNumeric(described) ? described : typeOfValue(value, rule);
@@ -142,7 +133,7 @@ export class LeafField implements Field {
     const candidates = staysExact || isUnboundedDecimal(needed) ? [] : [needed];
     for (const candidate of [...candidates, openDecimal(0, 0)]) {
       const wider = widerType(current, candidate);
-      if (!wider || new Scalar(wider).misfit(value, origin)) continue;
+      if (!wider || new Scalar(wider).misfit(row, node, origin)) continue;
       this.scalar = new Scalar(wider);
       this.owner.version++;
       return true;
@@ -154,6 +145,7 @@ export class LeafField implements Field {
 class ListField implements Field {
   readonly path: string;
   private readonly owner: Owner;
+  private readonly depth: number;
   private isDeclared = false;
   /** `undefined` while all lists were empty, so that the first items choose the type. */
   private item: Field | undefined;
@@ -162,6 +154,7 @@ class ListField implements Field {
   constructor(path: string, owner: Owner) {
     this.path = path;
     this.owner = owner;
+    this.depth = depthOf(path);
   }
 
   type(): FieldType {
@@ -181,32 +174,37 @@ class ListField implements Field {
     this.pending = undefined;
   }
 
-  check(value: JsonValue, origin: Origin): void {
-    if (!this.isDeclared || isEmptyCell(value, origin.rule)) return;
-    if (!isJsonArray(value)) throw new Misfit(this, "it is not an array");
+  check(row: JsonIndex, node: number, origin: Origin): void {
+    if (!this.isDeclared || isEmptyCell(row, node, origin.rule)) return;
+    if (row.kind(node) !== FieldKind.array) throw new Misfit(this, "it is not an array");
+
     const inner = itemOrigin(origin);
-    for (const element of value) if (element !== null) this.item?.check(element, inner);
+    for (let item = row.first(node); item !== NO_NODE; item = row.next(item))
+      if (!isNull(row, item)) this.item?.check(row, item, inner);
   }
 
-  add(value: JsonValue, origin: Origin): Split | undefined {
-    if (isEmptyCell(value, origin.rule)) return undefined;
-    if (!isJsonArray(value)) return rescue(this, this.owner, value);
+  add(row: JsonIndex, node: number, origin: Origin): Split | undefined {
+    if (isEmptyCell(row, node, origin.rule)) return undefined;
+    if (row.kind(node) !== FieldKind.array) return rescue(this, this.owner, row.value(node));
 
     const inner = itemOrigin(origin);
     let split: Split<JsonValue[]> | undefined;
-    for (const [index, element] of value.entries()) {
-      const part = element === null ? undefined : this.addItem(element, inner);
+    for (let item = row.first(node), index = 0; item !== NO_NODE; item = row.next(item), index++) {
+      const part = isNull(row, item) ? undefined : this.addItem(row, item, inner);
       if (!part) continue;
-      split ??= { kept: [...value], rescued: value.map(() => null) };
+      if (!split) {
+        const items = row.value(node) as readonly JsonValue[];
+        split = { kept: [...items], rescued: items.map(() => null) };
+      }
       split.kept[index] = part.kept;
       split.rescued[index] = part.rescued;
     }
     return split;
   }
 
-  private addItem(element: JsonValue, origin: Origin): Split | undefined {
-    if (this.item) return this.item.add(element, origin);
-    (this.pending ??= new Shape()).add(element, origin, depthOf(this.path));
+  private addItem(row: JsonIndex, item: number, origin: Origin): Split | undefined {
+    if (this.item) return this.item.add(row, item, origin);
+    (this.pending ??= new Shape()).add(row, item, origin, this.depth);
     this.owner.version++;
     return undefined;
   }
@@ -248,32 +246,46 @@ export class StructField implements Field {
     this.pending.clear();
   }
 
-  check(value: JsonValue, origin: Origin): void {
-    if (!this.isDeclared || isEmptyCell(value, origin.rule)) return;
-    if (!isJsonObject(value)) throw new Misfit(this, "it is not an object");
+  check(row: JsonIndex, node: number, origin: Origin): void {
+    if (!this.isDeclared || isEmptyCell(row, node, origin.rule)) return;
+    if (row.kind(node) !== FieldKind.object) throw new Misfit(this, "it is not an object");
+    this.checkMembers(row, node, withinValue(origin), NO_NAMES);
+  }
 
-    const inner = this.prefix === "" ? origin : withinValue(origin);
+  /** @param omitted The keys to ignore. */
+  checkMembers(row: JsonIndex, object: number, origin: Origin, omitted: readonly string[]): void {
     let added = 0;
-    for (const [name, member] of value) {
+    for (let member = row.first(object); member !== NO_NODE; member = row.next(member)) {
+      const name = row.key(member);
+      if (omitted.includes(name)) continue;
+
       const field = this.fields.get(name);
-      if (field && member !== null) field.check(member, memberOrigin(inner, name));
+      if (field && !isNull(row, member)) field.check(row, member, memberOrigin(origin, name));
       if (field || this.pending.has(name) || this.owner.onRescue) continue;
       const problem = this.keyProblem(name, ++added);
       if (problem) throw new Misfit(this, problem);
     }
   }
 
-  add(value: JsonValue, origin: Origin): Split | undefined {
-    if (isEmptyCell(value, origin.rule)) return undefined;
-    return isJsonObject(value) ? this.addMembers(value, withinValue(origin)) : rescue(this, this.owner, value);
+  add(row: JsonIndex, node: number, origin: Origin): Split | undefined {
+    if (isEmptyCell(row, node, origin.rule)) return undefined;
+    if (row.kind(node) !== FieldKind.object) return rescue(this, this.owner, row.value(node));
+    return this.addMembers(row, node, withinValue(origin), NO_NAMES);
   }
 
-  addMembers(members: JsonObject, origin: Origin): Split<Map<string, JsonValue>> | undefined {
+  /** @param omitted The keys to ignore. */
+  addMembers(
+    row: JsonIndex,
+    object: number,
+    origin: Origin,
+    omitted: readonly string[],
+  ): Split<Map<string, JsonValue>> | undefined {
     let split: Split<Map<string, JsonValue>> | undefined;
-    for (const [name, member] of members) {
-      const part = this.addMember(name, member, memberOrigin(origin, name));
+    for (let member = row.first(object); member !== NO_NODE; member = row.next(member)) {
+      const name = row.key(member);
+      const part = omitted.includes(name) ? undefined : this.addMember(name, row, member, memberOrigin(origin, name));
       if (!part) continue;
-      split ??= { kept: new Map(members), rescued: new Map() };
+      split ??= { kept: new Map(row.value(object) as JsonObject), rescued: new Map() };
       if (part.kept === null) split.kept.delete(name);
       else split.kept.set(name, part.kept);
       split.rescued.set(name, part.rescued);
@@ -281,17 +293,21 @@ export class StructField implements Field {
     return split;
   }
 
-  private addMember(name: string, value: JsonValue, origin: Origin): Split | undefined {
+  private addMember(name: string, row: JsonIndex, member: number, origin: Origin): Split | undefined {
     const field = this.fields.get(name);
-    if (field) return value === null ? undefined : field.add(value, origin);
+    if (field) return isNull(row, member) ? undefined : field.add(row, member, origin);
 
-    const problem = this.pending.has(name) ? undefined : this.keyProblem(name, 1);
-    if (problem) {
-      this.owner.onRescue?.(`${this.prefix}*`, problem);
-      return { kept: null, rescued: value };
+    let shape = this.pending.get(name);
+    if (!shape) {
+      const problem = this.keyProblem(name, 1);
+      if (problem) {
+        this.owner.onRescue?.(`${this.prefix}*`, problem);
+        return { kept: null, rescued: row.value(member) };
+      }
+      this.pending.set(name, (shape = new Shape()));
     }
-    shapeIn(this.pending, name).add(value, origin, this.depth);
-    if (value !== null) this.owner.version++;
+    shape.add(row, member, origin, this.depth);
+    if (!isNull(row, member)) this.owner.version++;
     return undefined;
   }
 

@@ -13,5 +13,5 @@ export {
 } from "./field-type.ts";
 export { splitLines, toLines, wholeLines } from "./lines.ts";
 export { ParquetReader, type ParquetSource } from "./reader.ts";
-export { avoidRescueColumn, parseRow, RESCUE_COLUMN, type RowOrigin, RowSchema } from "./schema.ts";
+export { avoidRescueColumn, RESCUE_COLUMN, type RowOrigin, RowSchema } from "./schema.ts";
 export { CREATED_BY, loadParquetWriter, type ParquetFile } from "./writer.ts";

@@ -22,20 +22,22 @@ import {
   plainMicroseconds,
 } from "./plain-values.ts";
 
+/** A value as Parquet stores it. An `INT64` may be a number if that is exact, and a decimal is its unscaled integer. */
+export type PhysicalValue = boolean | number | bigint | string | Uint8Array;
+
 /** The Parquet form of a scalar type. */
 export interface Leaf {
   readonly element: Omit<SchemaElement, "name">;
   /**
-   * Converts a value, in any form that `ColumnType` allows, to the input of the Parquet library.
+   * Converts a value, in any form that `ColumnType` allows, to what the column stores.
    * @throws An `InvalidValue` if the type cannot store it exactly.
    */
-  readonly convert: (value: JsonValue) => unknown;
+  readonly convert: (value: JsonValue) => PhysicalValue;
   /** A faster `convert` for the most common spelling. */
-  readonly read?: PlainReader;
+  readonly read?: PlainReader<PhysicalValue>;
 }
 
 export const LONE_SURROGATE = /\p{Surrogate}/u;
-const INT64_BYTES = new DataView(new ArrayBuffer(8));
 const UNITS = { 3: "MILLIS", 6: "MICROS", 9: "NANOS" } as const;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 /** Every decimal of up to 15 digits survives a conversion to a double and back. */
@@ -84,16 +86,11 @@ export function leafOf(type: ScalarType): Leaf {
     case "timestamp":
       return timestampLeaf(fractionDigits(type), type.utc);
     case "json":
-      // The annotation is completed by `ParquetFile.finish`.
-      return { element: { type: "BYTE_ARRAY", logical_type: { type: "JSON" } }, convert: (value) => writeJson(value) };
+      return {
+        element: { type: "BYTE_ARRAY", converted_type: "JSON", logical_type: { type: "JSON" } },
+        convert: (value) => writeJson(value),
+      };
   }
-}
-
-/** Converts a safe integer. `BigInt()` calls into the runtime, which is several times slower. */
-function toBigInt(integer: number): bigint {
-  INT64_BYTES.setInt32(0, Math.floor(integer / 2 ** 32));
-  INT64_BYTES.setUint32(4, integer >>> 0);
-  return INT64_BYTES.getBigInt64(0);
 }
 
 function rejectValue(): never {
@@ -122,8 +119,7 @@ function integerLeaf(bits: 8 | 16 | 32 | 64, unsigned: boolean): Leaf {
     },
     read(bytes, from, to) {
       const integer = plainInteger(bytes, from, to);
-      if (integer === undefined || integer < min || integer > max) return undefined;
-      return bits === 64 ? toBigInt(integer) : integer;
+      return integer !== undefined && integer >= min && integer <= max ? integer : undefined;
     },
   };
 }
@@ -154,8 +150,8 @@ function timestampLeaf(digits: 3 | 6 | 9, utc: boolean): Leaf {
     read(bytes, start, end) {
       const microseconds = plainMicroseconds(bytes, start, end, utc);
       if (microseconds === undefined) return undefined;
-      if (digits === 3) return microseconds % 1000 === 0 ? toBigInt(microseconds / 1000) : undefined;
-      return digits === 6 ? toBigInt(microseconds) : toBigInt(microseconds) * 1000n;
+      if (digits === 3) return microseconds % 1000 === 0 ? microseconds / 1000 : undefined;
+      return digits === 6 ? microseconds : BigInt(microseconds) * 1000n;
     },
   };
 }
@@ -183,7 +179,7 @@ function toText(value: JsonValue): string {
   return value;
 }
 
-function toUuid(value: JsonValue): string {
+function toUuid(value: JsonValue): Buffer {
   if (typeof value !== "string" || !UUID.test(value)) throw new InvalidValue("it is not a UUID");
-  return value.toLowerCase();
+  return Buffer.from(value.replaceAll("-", ""), "hex");
 }

@@ -2,9 +2,6 @@
 import type { MessageBatch } from "@mqb/sdk";
 import { slabBatch } from "@mqb/sdk/unstable";
 
-/** Bounds rows × columns of one scan, for which the field finder needs nine bytes each. */
-export const MAX_CELLS = 2 ** 21;
-
 const NEWLINE = 0x0a;
 const SPACE = 0x20;
 

@@ -1,8 +1,8 @@
-import { JsonNumber, type JsonValue } from "@mqb/json";
+import { FieldKind, type JsonIndex, JsonNumber, type JsonValue, plainNumber } from "@mqb/json";
 import { InferredType, InvalidValue, readDateTime, type StringRule, valueFitsInferred } from "@mqb/sdk/tables";
-import type { Cell } from "./cell.ts";
 import { DOUBLE_DIGITS, type FieldType, isNumeric, MAX_PRECISION, type ScalarType } from "./field-type.ts";
 import { type Leaf, leafOf } from "./leaf.ts";
+import { hasLoneSurrogate, isContainer, isEmptyString, readPlain } from "./nodes.ts";
 
 /** The least scale of a decimal that has to take later values. It leaves 20 digits for any 64-bit integer. */
 const OPEN_SCALE = 18;
@@ -14,26 +14,36 @@ export interface Origin {
   readonly rule: StringRule;
 }
 
+/** Shared, so that walking an undescribed row allocates nothing. */
+const UNDESCRIBED_CELL: Origin = { type: undefined, rule: "cells" };
+const UNDESCRIBED_TIME: Origin = { type: undefined, rule: "times" };
+const UNDESCRIBED_TEXT: Origin = { type: undefined, rule: "text" };
+
+function originOf(type: FieldType | undefined, rule: StringRule): Origin {
+  if (type && type.kind !== "null") return { type, rule };
+  if (rule === "cells") return UNDESCRIBED_CELL;
+  return rule === "times" ? UNDESCRIBED_TIME : UNDESCRIBED_TEXT;
+}
+
 /** Returns the origin of a struct's field. */
 export function memberOrigin({ type, rule }: Origin, name: string): Origin {
-  const member = type?.kind === "struct" ? type.fields.get(name) : undefined;
-  return { type: member?.kind === "null" ? undefined : member, rule };
+  return originOf(type?.kind === "struct" ? type.fields.get(name) : undefined, rule);
 }
 
 /** Returns the origin of a list's items. */
 export function itemOrigin(origin: Origin): Origin {
   const { type, rule } = withinValue(origin);
-  return { type: type?.kind === "array" && type.element.kind !== "null" ? type.element : undefined, rule };
+  return originOf(type?.kind === "array" ? type.element : undefined, rule);
 }
 
 /** Only top-level strings are CSV cells. Within an object or array, they are JSON strings. */
 export function withinValue(origin: Origin): Origin {
-  return origin.rule === "cells" ? { type: origin.type, rule: "times" } : origin;
+  return origin.rule === "cells" ? originOf(origin.type, "times") : origin;
 }
 
 /** An empty CSV cell is null in every type but a string. */
-export function isEmptyCell(value: JsonValue, rule: StringRule): boolean {
-  return value === "" && rule === "cells";
+export function isEmptyCell(row: JsonIndex, node: number, rule: StringRule): boolean {
+  return rule === "cells" && isEmptyString(row, node);
 }
 
 /** Decides which values a scalar type takes. */
@@ -52,8 +62,10 @@ export class Scalar {
   }
 
   /** Returns why the type cannot store the value, or `undefined` if it can. */
-  misfit(value: JsonValue, origin: Origin): string | undefined {
-    if (isEmptyCell(value, origin.rule)) return undefined;
+  misfit(row: JsonIndex, node: number, origin: Origin): string | undefined {
+    if (this.fitsPlainly(row, node, origin) || isEmptyCell(row, node, origin.rule)) return undefined;
+
+    const value = row.value(node);
     try {
       this.leaf.convert(value);
     } catch (error) {
@@ -63,13 +75,17 @@ export class Scalar {
     return this.isDeclared || this.keepsMeaning(value, origin) ? undefined : "it has another type";
   }
 
-  /** A quick test for a scalar with valid Unicode. If it fails, ask `misfit`. */
-  fitsPlainly(cell: Cell, { type: described, rule }: Origin): boolean {
+  /** Whether the value fits and has its most common spelling, which is known without decoding it. */
+  fitsPlainly(row: JsonIndex, node: number, { type: described, rule }: Origin): boolean {
     const { kind } = this.type;
-    if (kind === "string" || kind === "json") return true;
+    if (kind === "json") return true;
+    if (isContainer(row, node)) return false;
+    if (kind === "string") return !hasLoneSurrogate(row, node);
 
-    const isExpected = described ? described.kind === kind : !this.isLiteral || !cell.isString || rule === "cells";
-    return (isExpected || this.isDeclared) && cell.read(this.leaf.read) !== undefined;
+    const isExpected = described
+      ? described.kind === kind
+      : !this.isLiteral || row.kind(node) !== FieldKind.string || rule === "cells";
+    return (isExpected || this.isDeclared) && readPlain(row, node, this.leaf.read) !== undefined;
   }
 
   /** A leaf accepts "007" as a number and "cafe" as bytes. That is right only if the user or the input says so. */
@@ -93,7 +109,10 @@ export class Scalar {
 }
 
 /** Whether the value is a number beyond 2^53, where a double cannot represent every integer. */
-export function exceedsDouble(value: JsonValue): boolean {
+export function exceedsDouble(row: JsonIndex, node: number): boolean {
+  if (!Number.isNaN(readPlain(row, node, plainNumber))) return false;
+
+  const value = row.value(node);
   const text = value instanceof JsonNumber ? value.text : value;
   return typeof text === "string" && Math.abs(Number(text)) > Number.MAX_SAFE_INTEGER;
 }

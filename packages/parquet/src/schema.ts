@@ -1,5 +1,17 @@
-import { isJsonObject, isLimitError, JsonNumber, type JsonObject, type JsonValue, parseJson } from "@mqb/json";
-import type { MessageBatch } from "@mqb/sdk";
+import {
+  FieldKind,
+  isJsonObject,
+  isLimitError,
+  JsonIndex,
+  JsonNumber,
+  type JsonObject,
+  type JsonValue,
+  NO_NODE,
+  type ParseOptions,
+  parseJson,
+  ROOT_NODE,
+  writeJson,
+} from "@mqb/json";
 import { unixTimeHint } from "@mqb/sdk/tables";
 import { parquetErrors } from "./errors.ts";
 import { Misfit, type Owner, StructField } from "./field.ts";
@@ -12,7 +24,7 @@ import {
   uniteFields,
   widerType,
 } from "./field-type.ts";
-import { FlatRows } from "./flat-rows.ts";
+import { ACCEPTED_ROW } from "./nodes.ts";
 import type { Origin } from "./scalar.ts";
 import { isMemberName, JSON_TYPE, shapeIn } from "./shape.ts";
 
@@ -21,6 +33,8 @@ export const RESCUE_COLUMN = "_mqb_rescued";
 
 /** DuckDB and Spark ignore the case of column names. */
 const RESERVED = /^_+mqb_rescued$/i;
+const UNDERSCORE = 0x5f;
+const UNIQUE_KEYS: ParseOptions = { duplicateKeys: "reject" };
 
 /** Gives a field one more leading underscore if it has the name of the rescue column, or of such a renamed field. */
 export function avoidRescueColumn<T>(fields: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
@@ -36,7 +50,7 @@ export interface RowOrigin extends Origin {
   readonly columns: Fields;
   /** For `columns` without a type: the one that each gets if all its values are null, instead of being omitted. */
   readonly fallbacks?: Fields;
-  /** The keys of the payload that are not stored. */
+  /** The keys of the payload that the schema ignores. */
   readonly omitted: readonly string[];
 }
 
@@ -45,22 +59,6 @@ interface FolderOptions {
   /** The fields of earlier files. */
   readonly stored: Fields;
   readonly onRescue: NonNullable<Owner["onRescue"]>;
-}
-
-/**
- * Parses the payload of one row.
- * @throws A `permanent` error unless it is a JSON object without duplicate keys.
- */
-export function parseRow(payload: Uint8Array): JsonObject {
-  let row: JsonValue;
-  try {
-    row = parseJson(payload, { duplicateKeys: "reject" });
-  } catch (cause) {
-    if (isLimitError(cause)) throw cause;
-    throw parquetErrors.INVALID_ROW({ reason: "it is not valid JSON" }, { cause });
-  }
-  if (!isJsonObject(row)) throw parquetErrors.INVALID_ROW({ reason: "it is not a JSON object" });
-  return row;
 }
 
 /**
@@ -80,9 +78,10 @@ export class RowSchema implements Owner {
   private hasFixed = false;
   private readonly described = new WeakSet<Fields>();
   private readonly fallbacks = new Map<string, FieldType>();
-  private flatRows: FlatRows | undefined;
-  /** The batch for which `flatRows` was compiled. */
-  private compiledFor: MessageBatch | undefined;
+  /** The declared fields that no row had yet. */
+  private readonly unseen: Set<string>;
+  /** The row that is being added. */
+  private readonly row = new JsonIndex();
 
   /**
    * @param declared Fields whose values are converted, such as strings to timestamps, or else rejected.
@@ -90,6 +89,7 @@ export class RowSchema implements Owner {
    */
   constructor(declared: Fields = new Map(), folder?: FolderOptions) {
     this.declared = declared;
+    this.unseen = new Set(declared.keys());
     this.onRescue = folder?.onRescue;
     if (folder) this.adopt(folder.stored);
     this.root.extend({ kind: "struct", fields: declared }, true);
@@ -115,55 +115,40 @@ export class RowSchema implements Owner {
 
   /**
    * Adapts the schema to a row.
-   * @param row In a folder, the result of `avoidRescueColumn`.
-   * @returns The row to write, which is `row` itself unless a value was rescued.
-   * @throws A `permanent` error that names the declared field that does not fit. The row then changes no type.
+   * @returns The row to write, which is `payload` itself unless a field was rescued or renamed.
+   * @throws A `permanent` error if it is not a JSON object without duplicate keys, or one that names the declared field that
+   * does not fit. The row then changes no type.
    */
-  add(row: JsonObject, origin: RowOrigin): JsonObject {
-    const { root } = this;
-    const { columns } = origin;
-    if (!this.described.has(columns)) {
-      // A description may have only some columns, and a row only its key.
-      if ([...columns.keys()].every((name) => row.has(name))) for (const name of row.keys()) this.order.add(name);
-      this.describe(columns);
-      for (const [name, type] of origin.fallbacks ?? []) this.fallbacks.set(name, type);
-    }
-    this.check(row, origin);
+  add(payload: Uint8Array, origin: RowOrigin): Uint8Array {
+    this.read(payload);
+    if (this.onRescue && this.hasReservedKey()) return this.addParsed(this.row.value(ROOT_NODE) as JsonObject, origin);
+    return this.addRow(origin) ?? payload;
+  }
 
-    const split = root.addMembers(row, origin);
-    if (!this.hasFixed) for (const name of (split?.kept ?? row).keys()) this.order.add(name);
-    if (!split) return row;
+  /**
+   * Parses a row that has to be changed before `addParsed`.
+   * @throws A `permanent` error unless it is a JSON object without duplicate keys.
+   */
+  parse(payload: Uint8Array): JsonObject {
+    this.read(payload);
+    return this.row.value(ROOT_NODE) as JsonObject;
+  }
 
-    this.addRescueColumn();
-    return split.kept.set(RESCUE_COLUMN, split.rescued);
+  /** Like `add`, for a changed result of `parse`. */
+  addParsed(row: JsonObject, origin: RowOrigin): Uint8Array {
+    const payload = writeJson(this.onRescue ? avoidRescueColumn(row) : row);
+    this.row.read(payload, 0, payload.length, ACCEPTED_ROW);
+    return this.addRow(origin) ?? payload;
   }
 
   /**
    * In a folder, stores a value in the rescue column, in addition to what the row has at that path.
-   * @param row The result of `add`.
+   * @param payload The result of `add`.
    */
-  rescue(row: JsonObject, path: readonly string[], value: JsonValue, reason: string): JsonObject {
+  rescue(payload: Uint8Array, path: readonly string[], value: JsonValue, reason: string): Uint8Array {
     this.onRescue?.(path.join("."), reason);
     this.addRescueColumn();
-    return new Map(row).set(RESCUE_COLUMN, withValueAt(row.get(RESCUE_COLUMN) ?? null, path, value));
-  }
-
-  /** A faster `add` for a payload that can be written as it is. If it returns `false`, parse the row and call `add`. */
-  addFlat(batch: MessageBatch, index: number, origin: RowOrigin): boolean {
-    const { root } = this;
-    if (!this.described.has(origin.columns)) return false;
-
-    const isCurrent = this.flatRows?.origin === origin && this.flatRows.width === root.width;
-    // Each new finder scans the whole batch, so rows that keep adding columns must not cause one each.
-    if (!isCurrent && this.compiledFor !== batch) {
-      const names = [...root.fields.keys(), ...root.pending.keys()];
-      const stored = names.filter((name) => !RESERVED.test(name) && !origin.omitted.includes(name));
-      // If earlier files have a column for an omitted key, the key has to be removed from the payload.
-      const ignored = origin.omitted.filter((name) => !root.fields.has(name));
-      this.flatRows = new FlatRows(root, this, origin, stored, ignored);
-      this.compiledFor = batch;
-    }
-    return this.flatRows?.origin === origin && this.flatRows.add(batch, index);
+    return writeJson(withValueAt(parseJson(payload, ACCEPTED_ROW), [RESCUE_COLUMN, ...path], value));
   }
 
   /**
@@ -181,7 +166,6 @@ export class RowSchema implements Owner {
     // A file needs a column.
     if (!isFinal && root.fields.size === 0 && shapes.every((shape) => !shape.type(false)))
       for (const shape of shapes) shape.describe(JSON_TYPE);
-    if (shapes.length > 0) this.flatRows = undefined;
 
     root.fix(isFinal);
     this.hasFixed = true;
@@ -202,6 +186,62 @@ export class RowSchema implements Owner {
     return united;
   }
 
+  private read(payload: Uint8Array): void {
+    try {
+      this.row.read(payload, 0, payload.length, UNIQUE_KEYS);
+    } catch (cause) {
+      if (isLimitError(cause)) throw cause;
+      throw parquetErrors.INVALID_ROW({ reason: "it is not valid JSON" }, { cause });
+    }
+    if (this.row.kind(ROOT_NODE) !== FieldKind.object)
+      throw parquetErrors.INVALID_ROW({ reason: "it is not a JSON object" });
+  }
+
+  private hasReservedKey(): boolean {
+    const { row } = this;
+    for (let member = row.first(ROOT_NODE); member !== NO_NODE; member = row.next(member)) {
+      const mayBeReserved = row.bytes[row.keyStart(member) + 1] === UNDERSCORE || !row.hasPlainKey(member);
+      if (mayBeReserved && RESERVED.test(row.key(member))) return true;
+    }
+    return false;
+  }
+
+  /** Returns the row to write instead, if a value was rescued. */
+  private addRow(origin: RowOrigin): Uint8Array | undefined {
+    const { root, row } = this;
+    const { columns } = origin;
+    if (!this.described.has(columns)) {
+      // A description may have only some columns, and a row only its key.
+      if ([...columns.keys()].every((name) => row.member(ROOT_NODE, name) !== NO_NODE)) this.addToOrder(this.keys());
+      this.describe(columns);
+      for (const [name, type] of origin.fallbacks ?? []) this.fallbacks.set(name, type);
+    }
+    this.check(origin);
+
+    const { width } = root;
+    const split = root.addMembers(row, ROOT_NODE, origin, origin.omitted);
+    const mayHaveNewKey = root.width > width || this.unseen.size > 0;
+    if (!this.hasFixed && mayHaveNewKey) this.addToOrder(split?.kept.keys() ?? this.keys());
+    if (!split) return undefined;
+
+    this.addRescueColumn();
+    return writeJson(split.kept.set(RESCUE_COLUMN, split.rescued));
+  }
+
+  private keys(): string[] {
+    const { row } = this;
+    const keys: string[] = [];
+    for (let member = row.first(ROOT_NODE); member !== NO_NODE; member = row.next(member)) keys.push(row.key(member));
+    return keys;
+  }
+
+  private addToOrder(names: Iterable<string>): void {
+    for (const name of names) {
+      this.order.add(name);
+      this.unseen.delete(name);
+    }
+  }
+
   private addRescueColumn(): void {
     if (this.root.fields.has(RESCUE_COLUMN)) return;
     this.root.extend({ kind: "struct", fields: new Map([[RESCUE_COLUMN, JSON_TYPE]]) }, false);
@@ -214,9 +254,9 @@ export class RowSchema implements Owner {
     for (const name of fields.keys()) this.order.add(name);
   }
 
-  private check(row: JsonObject, origin: Origin): void {
+  private check(origin: RowOrigin): void {
     try {
-      this.root.check(row, origin);
+      this.root.checkMembers(this.row, ROOT_NODE, origin, origin.omitted);
     } catch (error) {
       if (!(error instanceof Misfit)) throw error;
       const { field, message, value } = error;

@@ -1,17 +1,8 @@
-import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "@mqb/json";
+import { FieldKind, type JsonIndex, NO_NODE } from "@mqb/json";
 import { InferredType, type StringRule } from "@mqb/sdk/tables";
-import type { Cell } from "./cell.ts";
 import { DescribedType } from "./described-type.ts";
-import {
-  DOUBLE_DIGITS,
-  type Fields,
-  type FieldType,
-  isNumeric,
-  isScalar,
-  NULL_TYPE,
-  type ScalarType,
-} from "./field-type.ts";
-import { LONE_SURROGATE } from "./leaf.ts";
+import { type Fields, type FieldType, isNumeric, isScalar, NULL_TYPE, type ScalarType } from "./field-type.ts";
+import { hasLoneSurrogate } from "./nodes.ts";
 import { exceedsDouble, itemOrigin, memberOrigin, type Origin, Scalar, storedType, withinValue } from "./scalar.ts";
 
 /** An object with more distinct keys probably has data as its keys. */
@@ -21,6 +12,7 @@ const MAX_DEPTH = 24;
 
 export const JSON_TYPE = { kind: "json" } as const;
 
+type ValueKind = (typeof FieldKind)[keyof typeof FieldKind];
 type Kind = "null" | "scalar" | "array" | "struct" | "json";
 
 /**
@@ -47,21 +39,14 @@ export class Shape {
     }
   }
 
-  add(value: JsonValue, origin: Origin, depth = 0): void {
-    if (value === null || this.kind === "json") return;
+  add(row: JsonIndex, node: number, origin: Origin, depth: number): void {
+    const kind = row.kind(node);
+    if (kind === FieldKind.null || this.kind === "json") return;
 
-    if (depth > MAX_DEPTH || hasLoneSurrogate(value) || origin.type?.kind === "json") this.become("json");
-    else if (isJsonObject(value)) this.addMembers(value, withinValue(origin), depth);
-    else if (isJsonArray(value)) {
-      const item = this.asList();
-      const inner = itemOrigin(origin);
-      for (const element of value) item?.add(element, inner, depth + 1);
-    } else this.asScalars()?.add(value, origin);
-  }
-
-  /** Like `add`, for a scalar with valid Unicode. */
-  addCell(cell: Cell, origin: Origin): void {
-    this.asScalars()?.addCell(cell, origin);
+    if (depth > MAX_DEPTH || hasLoneSurrogate(row, node) || origin.type?.kind === "json") this.become("json");
+    else if (kind === FieldKind.object) this.addMembers(row, node, withinValue(origin), depth);
+    else if (kind === FieldKind.array) this.addItems(row, node, itemOrigin(origin), depth);
+    else this.asScalars()?.add(row, node, origin);
   }
 
   /**
@@ -86,9 +71,17 @@ export class Shape {
     }
   }
 
-  private addMembers(members: JsonObject, origin: Origin, depth: number): void {
+  private addItems(row: JsonIndex, array: number, origin: Origin, depth: number): void {
+    const item = this.asList();
+    for (let node = row.first(array); node !== NO_NODE; node = row.next(node)) item?.add(row, node, origin, depth + 1);
+  }
+
+  private addMembers(row: JsonIndex, object: number, origin: Origin, depth: number): void {
     if (!this.become("struct")) return;
-    for (const [name, member] of members) this.field(name).add(member, memberOrigin(origin, name), depth + 1);
+    for (let node = row.first(object); node !== NO_NODE; node = row.next(node)) {
+      const name = row.key(node);
+      this.field(name).add(row, node, memberOrigin(origin, name), depth + 1);
+    }
     if ((this.fields?.size ?? 0) > this.maxKeys) this.become("json");
   }
 
@@ -132,13 +125,6 @@ export function typesOf(shapes: ReadonlyMap<string, Shape>, isFinal: boolean): F
   return fields;
 }
 
-/** Only JSON, with its escapes, can store such a string or key. */
-function hasLoneSurrogate(value: JsonValue): boolean {
-  if (!isJsonObject(value)) return typeof value === "string" && LONE_SURROGATE.test(value);
-  for (const key of value.keys()) if (LONE_SURROGATE.test(key)) return true;
-  return false;
-}
-
 /** The scalar values of one field. */
 class Scalars {
   /** Reset when a value does not fit. */
@@ -149,7 +135,7 @@ class Scalars {
   /** A string must not be read by that rule, because its own input has another rule or describes it as text. */
   private hasText = false;
   private isLarge = false;
-  /** Recognizes the booleans or times that are like the first cell. They cannot change the inferred type. */
+  /** Recognizes the booleans or times that are like the first value. They cannot change the inferred type. */
   private likeFirst: Scalar | undefined;
   private hasFirst = false;
 
@@ -158,23 +144,18 @@ class Scalars {
     else if (!this.inferred) this.described = new DescribedType(type);
   }
 
-  add(value: JsonValue, origin: Origin): void {
-    this.inferenceFor(origin, typeof value === "string").addValue(value);
-    if (this.described?.accepts(value, origin) === false) this.described = undefined;
-    this.isLarge ||= exceedsDouble(value);
-  }
+  add(row: JsonIndex, node: number, origin: Origin): void {
+    const kind = row.kind(node) as ValueKind;
+    const inferred = this.inferenceFor(origin, kind === FieldKind.string);
+    if (!this.described && !origin.type && this.likeFirst?.fitsPlainly(row, node, origin)) return;
 
-  addCell(cell: Cell, origin: Origin): void {
-    const inferred = this.inferenceFor(origin, cell.isString);
-    if (!this.described && !origin.type && this.likeFirst?.fitsPlainly(cell, origin)) return;
-
-    inferred.add(cell.kind, cell.bytes, cell.start, cell.end);
+    inferred.add(kind, row.bytes, row.start(node), row.end(node));
     this.rememberFirst(inferred);
-    if (this.described?.acceptsCell(cell, origin) === false) this.described = undefined;
+    if (this.described?.accepts(row, node, origin) === false) this.described = undefined;
 
-    if (this.isLarge || cell.end - cell.start <= DOUBLE_DIGITS) return;
-    const { kind } = this.described?.resolve(true) ?? inferred.type;
-    this.isLarge = kind === "integer" && exceedsDouble(cell.parse());
+    // A field that is neither inferred nor described as an integer never becomes one.
+    const mayBeInteger = this.described?.isInteger === true || inferred.type.kind === "integer";
+    if (mayBeInteger) this.isLarge ||= exceedsDouble(row, node);
   }
 
   type(isFinal: boolean): ScalarType | undefined {

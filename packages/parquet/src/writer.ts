@@ -1,49 +1,69 @@
 import { type CodecName, openBlockCompressor } from "@mqb/codecs";
-import { type BatchFields, compileBatchFields } from "@mqb/json";
-import type * as Library from "hyparquet-writer";
-import { Column } from "./column.ts";
+import { JsonIndex } from "@mqb/json";
+import { asBuffer } from "@mqb/sdk";
+import type { RowGroup } from "hyparquet";
+import type { ByteWriter } from "hyparquet-writer";
+import type { writeIndexes } from "hyparquet-writer/src/indexes.js";
+import type { writeMetadata } from "hyparquet-writer/src/metadata.js";
+import { ChunkWriter, type PageFormat, type WrittenChunk } from "./chunk-writer.ts";
 import type { Fields } from "./field-type.ts";
-import { MAX_CELLS, splitLines, wholeLines } from "./lines.ts";
+import { wholeLines } from "./lines.ts";
+import { ACCEPTED_ROW } from "./nodes.ts";
+import { Shredder, schemaElements } from "./shredder.ts";
 
 /** The `created_by` of the files that `ParquetFile` writes. */
 export const CREATED_BY = "mqb (hyparquet-writer)";
 
-const PAGE_BYTES = 256 * 1024;
-const ROW_GROUP = { rows: 65_536, bytes: 4 * 1024 * 1024 };
+const MIB = 1024 * 1024;
+/** Each column chunk has a fixed cost, so a group with many columns is larger. The sizes are those of levels and values. */
+const ROW_GROUP = { rows: 65_536, minBytes: 4 * MIB, bytesPerColumn: 16 * 1024, maxBytes: 32 * MIB };
 const CODECS = { gzip: "GZIP", lz4: "LZ4_RAW", zstd: "ZSTD" } as const;
+const MAGIC = Buffer.from("PAR1");
+const NEWLINE = 0x0a;
 
-type Compression = Pick<ConstructorParameters<typeof Library.ParquetWriter>[0], "codec" | "compressors">;
+/** The codec, and the parts of the library that serialize headers and the footer. */
+interface FileFormat extends PageFormat {
+  readonly ByteWriter: typeof ByteWriter;
+  readonly writeIndexes: typeof writeIndexes;
+  readonly writeMetadata: typeof writeMetadata;
+}
 
 /**
  * Loads the library, and returns a function that starts a file.
  * @param codec The column codec; `undefined` for none.
+ * @param omitted The columns that stay null, even if a row has their key.
  */
-export async function loadParquetWriter(codec: CodecName | undefined): Promise<(columns: Fields) => ParquetFile> {
-  const library = await import("hyparquet-writer");
-  const compression: Compression = codec
-    ? { codec: CODECS[codec], compressors: { [CODECS[codec]]: await openBlockCompressor(codec) } }
-    : { codec: "UNCOMPRESSED" };
-  return (columns) => new ParquetFile(library, compression, columns);
+export async function loadParquetWriter(
+  codec: CodecName | undefined,
+  omitted: readonly string[] = [],
+): Promise<(columns: Fields) => ParquetFile> {
+  const format: FileFormat = {
+    codec: codec ? CODECS[codec] : "UNCOMPRESSED",
+    compress: codec ? await openBlockCompressor(codec) : (bytes) => bytes,
+    ByteWriter: (await import("hyparquet-writer/src/bytewriter.js")).ByteWriter,
+    writePageHeader: (await import("hyparquet-writer/src/datapage.js")).writePageHeader,
+    writeIndexes: (await import("hyparquet-writer/src/indexes.js")).writeIndexes,
+    writeMetadata: (await import("hyparquet-writer/src/metadata.js")).writeMetadata,
+  };
+  return (columns) => new ParquetFile(format, columns, omitted);
 }
 
-/** Encodes one file, row group by row group. */
+/** Encodes one file, row group by row group. Between calls it holds only the footer, because many files may be open. */
 export class ParquetFile {
-  private readonly columns: readonly Column[];
-  private readonly finder: BatchFields;
-  private readonly bytes: Library.ByteWriter;
-  private readonly writer: Library.ParquetWriter;
+  private readonly format: FileFormat;
+  private readonly fields: Fields;
+  private readonly omitted: readonly string[];
+  private readonly groups: RowGroup[] = [];
+  private readonly chunks: WrittenChunk[] = [];
+  /** The bytes that were not returned yet. Its `offset` is the size of the file. */
+  private bytes: ByteWriter;
 
-  constructor(library: typeof Library, compression: Compression, fields: Fields) {
-    const columns = Array.from(fields, ([name, type], index) => new Column(name, type, index));
-    this.finder = compileBatchFields(Array.from(fields.keys(), (name) => [name]));
-    this.columns = columns;
-    this.bytes = new library.ByteWriter();
-    this.writer = new library.ParquetWriter({
-      ...compression,
-      writer: this.bytes,
-      schema: [{ name: "schema", num_children: columns.length }, ...columns.flatMap((column) => column.elements)],
-      createdBy: CREATED_BY,
-    });
+  constructor(format: FileFormat, fields: Fields, omitted: readonly string[]) {
+    this.format = format;
+    this.fields = fields;
+    this.omitted = omitted;
+    this.bytes = new format.ByteWriter();
+    this.bytes.appendBytes(MAGIC);
   }
 
   /**
@@ -51,52 +71,73 @@ export class ParquetFile {
    * @param lines JSON Lines of rows that were added to the schema before it returned the file's columns.
    */
   write(lines: Buffer): Buffer {
-    const { columns, writer } = this;
-    // A fork releases its arrays afterward, which matters if many files are open.
-    const finder = this.finder.fork();
-    for (const batch of splitLines(lines, Math.min(ROW_GROUP.rows, MAX_CELLS / columns.length))) {
-      finder.begin(batch);
-      const columnData = columns.map((column) => column.source({ finder, count: batch.length }));
-      // The library reads the first column twice, so its values are converted now.
-      if (columnData[0]) columnData[0] = { ...columnData[0] };
-      void writer.write({ columnData, rowGroupSize: batch.length, pageSize: PAGE_BYTES });
-      this.detachStatistics();
-    }
+    const shredder = new Shredder(this.fields, this.omitted);
+    this.addLines(lines, shredder);
+    this.endGroup(shredder);
     return this.takeBytes();
   }
 
   /** Like `write`, for a stream of any length. */
   async *writeAll(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const lines of wholeLines(chunks, ROW_GROUP.bytes)) yield this.write(lines);
+    const shredder = new Shredder(this.fields, this.omitted);
+    for await (const lines of wholeLines(chunks, 0)) {
+      this.addLines(lines, shredder);
+      if (this.bytes.index > 0) yield this.takeBytes();
+    }
+    this.endGroup(shredder);
+    yield this.takeBytes();
   }
 
   /** Returns the last bytes of the file, which include the footer. */
   finish(): Buffer {
-    const { writer } = this;
-    // Set only now, because it makes the library serialize the values again, which rounds numbers.
-    writer.schema = writer.schema.map((element) =>
-      element.logical_type?.type === "JSON" ? { ...element, converted_type: "JSON" } : element,
-    );
-    void writer.finish();
+    const { format, bytes, groups } = this;
+    format.writeIndexes(bytes, this.chunks);
+    format.writeMetadata(bytes, {
+      version: 2,
+      created_by: CREATED_BY,
+      schema: schemaElements(this.fields),
+      num_rows: groups.reduce((rows, group) => rows + group.num_rows, 0n),
+      row_groups: groups,
+      metadata_length: 0,
+    });
+    bytes.appendBytes(MAGIC);
     return this.takeBytes();
   }
 
-  /** The library keeps the least and greatest string for the footer. As views, they would keep all rows in memory. */
-  private detachStatistics(): void {
-    for (const { meta_data: column } of this.writer.row_groups.at(-1)?.columns ?? []) {
-      const statistics = column?.statistics;
-      if (statistics?.min_value instanceof Uint8Array) statistics.min_value = new Uint8Array(statistics.min_value);
-      if (statistics?.max_value instanceof Uint8Array) statistics.max_value = new Uint8Array(statistics.max_value);
+  private addLines(lines: Buffer, shredder: Shredder): void {
+    const { rows, minBytes, bytesPerColumn, maxBytes } = ROW_GROUP;
+    const groupBytes = Math.min(Math.max(shredder.columns.length * bytesPerColumn, minBytes), maxBytes);
+    const row = new JsonIndex();
+    for (let start = 0; start < lines.length; ) {
+      const end = lines.indexOf(NEWLINE, start);
+      row.read(lines, start, end, ACCEPTED_ROW);
+      shredder.add(row);
+      if (shredder.rows === rows || shredder.byteLength >= groupBytes) this.endGroup(shredder);
+      start = end + 1;
     }
   }
 
-  /** Also releases the buffer, because many files may be open. */
+  private endGroup(shredder: Shredder): void {
+    if (shredder.rows === 0 || shredder.columns.length === 0) return;
+
+    const start = this.bytes.offset;
+    const writer = new ChunkWriter(this.format, this.bytes);
+    const written = shredder.columns.map((column) => writer.write(column));
+    const columns = written.map(({ chunk }) => chunk);
+    for (const chunk of written) this.chunks.push(chunk);
+    this.groups.push({
+      columns,
+      num_rows: BigInt(shredder.rows),
+      total_byte_size: columns.reduce((size, chunk) => size + chunk.meta_data!.total_uncompressed_size, 0n),
+      total_compressed_size: BigInt(this.bytes.offset - start),
+    });
+    shredder.clear();
+  }
+
   private takeBytes(): Buffer {
     const { bytes } = this;
-    const taken = Buffer.from(bytes.getBuffer());
-    bytes.buffer = new ArrayBuffer(0);
-    bytes.view = new DataView(bytes.buffer);
-    bytes.index = 0;
-    return taken;
+    this.bytes = new this.format.ByteWriter();
+    this.bytes.offset = bytes.offset;
+    return asBuffer(bytes.getBytes());
   }
 }

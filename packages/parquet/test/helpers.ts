@@ -1,5 +1,5 @@
 import type { CodecName } from "@mqb/codecs";
-import { type Fields, loadParquetWriter, ParquetReader, parseRow, RowSchema, toLines } from "../src/index.ts";
+import { type Fields, loadParquetWriter, ParquetReader, RowSchema, toLines } from "../src/index.ts";
 
 /** Writes one file whose schema is derived from all of its rows. */
 export async function encode(lines: readonly string[], codec?: CodecName, described: Fields = new Map()) {
@@ -11,7 +11,7 @@ export async function encode(lines: readonly string[], codec?: CodecName, descri
     columns: described,
     omitted: [],
   } as const;
-  for (const row of rows) schema.add(parseRow(row), origin);
+  for (const row of rows) schema.add(row, origin);
   const file = (await loadParquetWriter(codec))(schema.fix(true));
   return { file: Buffer.concat([file.write(toLines(rows)), file.finish()]) };
 }

@@ -17,8 +17,8 @@ import { type AddedRows, linesAt, type ParquetContext, ParquetRows, type RowOpti
 
 /** The estimated memory of the rows at which they are encoded as a row group. */
 const ROW_GROUP_BYTES = 12 * 1024 * 1024;
-/** Encoding a row takes twice the bytes of its JSON, and this much for each column, even if it is null. */
-const BYTES_PER_COLUMN = 16;
+/** Encoding a row takes twice the bytes of its JSON, and this much for the level of each column, even if it is null. */
+const BYTES_PER_COLUMN = 2;
 const TARGET = "the Parquet output";
 
 export interface ParquetOptions extends RowOptions {
@@ -57,7 +57,9 @@ export async function openParquetFormat(
     );
   };
   const schema = new RowSchema(input.declared, { stored: storedFields, onRescue });
-  const begin = await loadParquetWriter(options.compression === "none" ? undefined : options.compression);
+  // A field with the name of the rescue column is renamed instead.
+  const omitted = options.omit?.filter((name) => name !== RESCUE_COLUMN);
+  const begin = await loadParquetWriter(options.compression === "none" ? undefined : options.compression, omitted);
   let hasPrefix = false;
   return {
     async prepare(batch): Promise<PreparedRows> {

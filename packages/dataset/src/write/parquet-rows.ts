@@ -1,12 +1,5 @@
 import type { RejectedRecord } from "@mqb/formats";
-import {
-  type BatchFields,
-  compileBatchFields,
-  isJsonArray,
-  type JsonObject,
-  type JsonValue,
-  writeJson,
-} from "@mqb/json";
+import { type BatchFields, compileBatchFields, isJsonArray, type JsonObject, type JsonValue } from "@mqb/json";
 import {
   avoidRescueColumn,
   describedType,
@@ -15,7 +8,6 @@ import {
   NULL_TYPE,
   parquetErrors,
   parseDeclaration,
-  parseRow,
   type RowOrigin,
   type RowSchema,
   toLines,
@@ -172,17 +164,16 @@ export class ParquetRows {
     const { origin, decoders, timePath } = table;
     const payload = batch.payload(index);
     const isRewritten = this.hasChanges || decoders.size > 0 || (timePath && !this.hasIsoTime(batch, index));
-    if (!isRewritten && schema.addFlat(batch, index, origin)) return payload;
+    if (!isRewritten) return schema.add(payload, origin);
 
-    const parsed = parseRow(payload);
+    const parsed = schema.parse(payload);
     let row = decoders.size > 0 ? decode(parsed, table) : parsed;
     const timed = timePath && decodeEventTime(row, timePath, table.hasCells);
     if (timed) row = timed.row;
     if (this.hasChanges) row = addChangeColumns(row, readChangeEvent(metadata));
-    row = schema.add(this.toColumns(row), origin);
-    if (timePath && timed?.original !== undefined)
-      row = schema.rescue(row, timePath, timed.original, "its own column holds only times, to the microsecond");
-    return row === parsed ? payload : writeJson(row);
+    const added = row === parsed ? schema.add(payload, origin) : schema.addParsed(row, origin);
+    if (!timePath || timed?.original === undefined) return added;
+    return schema.rescue(added, timePath, timed.original, "its own column holds only times, to the microsecond");
   }
 
   private hasIsoTime(batch: MessageBatch, index: number): boolean {
@@ -190,7 +181,7 @@ export class ParquetRows {
     return isPlainTime(this.timeFinder?.text(0) ?? "");
   }
 
-  /** Removes and renames the top-level fields that cannot be stored under their name. */
+  /** Removes and renames the described or declared fields that cannot be stored under their name. */
   private toColumns<T>(fields: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
     const renamed = this.hasRescueColumn ? avoidRescueColumn(fields) : fields;
     if (this.omit.length === 0) return renamed;

@@ -13,7 +13,6 @@ import {
   loadParquetWriter,
   type ParquetFile,
   type ParquetReader,
-  parseRow,
   type RowOrigin,
   RowSchema,
   splitLines,
@@ -412,8 +411,7 @@ function columnsOf({ description }: ParquetReader): Fields {
 async function addLines(schema: RowSchema, chunks: AsyncIterable<Buffer>, origin: RowOrigin): Promise<void> {
   for await (const lines of wholeLines(chunks, READ_BYTES))
     for (const batch of splitLines(lines, READ_BATCH))
-      for (let index = 0; index < batch.length; index++)
-        if (!schema.addFlat(batch, index, origin)) schema.add(parseRow(batch.payload(index)), origin);
+      for (let index = 0; index < batch.length; index++) schema.add(batch.payload(index), origin);
 }
 
 async function sizeOf(path: string): Promise<number> {
