@@ -1,17 +1,17 @@
 import type { BlockCompressor } from "@mqb/codecs";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
-import type { ColumnChunk, CompressionCodec, Encoding, OffsetIndex, PageHeader } from "hyparquet";
 import type { ByteWriter } from "hyparquet-writer";
 import { type Column, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
 import { bitWidth, buildDictionary, type Dictionary } from "./dictionary-encoder.ts";
 import { writeHybrid } from "./hybrid-encoder.ts";
 import { statisticsOf } from "./statistics.ts";
+import type { ChunkMetadata, ColumnChunk, Encoding, OffsetIndex, PageHeader } from "./written-metadata.ts";
 
 /** A page ends with the row that reaches one of these. With a dictionary, only its entries count. */
 const PAGE = { bytes: 256 * 1024, entries: 65_536 };
 
 export interface PageFormat {
-  readonly codec: CompressionCodec;
+  readonly codec: ChunkMetadata["codec"];
   readonly compress: BlockCompressor;
   readonly writePageHeader: (file: ByteWriter, header: PageHeader) => void;
 }

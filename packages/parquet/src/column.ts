@@ -7,6 +7,7 @@ import { readPlain } from "./nodes.ts";
 
 /** The length that precedes each value of variable width. */
 export const LENGTH_BYTES = 4;
+export const LEVEL_BYTES: number = Uint16Array.BYTES_PER_ELEMENT;
 
 const BACKSLASH = 0x5c;
 const INITIAL_LEVELS = 32;
@@ -20,7 +21,7 @@ export interface Position {
   readonly repetition: number;
 }
 
-/** The memory that the columns of a row group have filled. */
+/** The memory that the columns of a row group have filled, except for the first level of each row. */
 export interface Usage {
   bytes: number;
 }
@@ -98,8 +99,8 @@ export class Column implements Position {
     this.addLevels(this.definition, repetition);
   }
 
-  addNull(definition: number, repetition: number): void {
-    this.addLevels(definition, repetition);
+  addNulls(definition: number, repetition: number, count: number): void {
+    for (let added = 0; added < count; added++) this.addLevels(definition, repetition);
   }
 
   clear(): void {
@@ -117,7 +118,7 @@ export class Column implements Position {
 
     this.definitions[entry] = definition;
     if (this.repetition > 0) this.repetitions[entry] = repetition;
-    this.usage.bytes += Uint16Array.BYTES_PER_ELEMENT;
+    if (repetition > 0) this.usage.bytes += 2 * LEVEL_BYTES;
   }
 
   private addBytes(row: JsonIndex, node: number): void {

@@ -4,7 +4,7 @@
  */
 import { type JsonIndex, NO_NODE, ROOT_NODE } from "@mqb/json";
 import type { SchemaElement } from "hyparquet-writer";
-import { Column, type Position, type Usage } from "./column.ts";
+import { Column, LEVEL_BYTES, type Position, type Usage } from "./column.ts";
 import { type Fields, type FieldType, isScalar } from "./field-type.ts";
 import { leafOf } from "./leaf.ts";
 import { isEmptyString, isNull } from "./nodes.ts";
@@ -16,8 +16,15 @@ interface FieldWriter {
   /** Other types accept an empty string only as an empty CSV cell, which is null. */
   readonly takesEmptyString: boolean;
   add(row: JsonIndex, node: number, repetition: number): void;
-  /** Adds an entry without a value to each column. */
-  addNull(definition: number, repetition: number): void;
+  /** Adds entries without a value to each column. */
+  addNulls(definition: number, repetition: number, count: number): void;
+}
+
+/** A field of the row or of a struct. */
+interface Member {
+  readonly field: FieldWriter;
+  /** How many objects have an entry in the field's columns. */
+  objects: number;
 }
 
 /** Returns the schema of a file: its root and all fields, depth first. */
@@ -27,45 +34,74 @@ export function schemaElements(fields: Fields): SchemaElement[] {
 
 /** Holds the columns of one row group. The schema has already ensured that the values fit. */
 export class Shredder {
-  /** In the order of the schema. */
-  readonly columns: Column[] = [];
   rows = 0;
+  /** In the order of the schema. */
+  private readonly columns: Column[] = [];
   private readonly usage: Usage = { bytes: 0 };
-  private readonly root: StructWriter;
+  private readonly members: readonly Member[];
+  private readonly stored: Map<string, Member>;
 
   /** @param omitted Top-level fields that stay null. */
   constructor(fields: Fields, omitted: readonly string[]) {
-    this.root = this.createStruct(fields, { path: [], definition: 0, repetition: 0 }, omitted);
+    this.stored = this.createMembers(fields, { path: [], definition: 0, repetition: 0 });
+    this.members = [...this.stored.values()];
+    for (const name of omitted) this.stored.delete(name);
+  }
+
+  get columnCount(): number {
+    return this.columns.length;
   }
 
   /** The size of the levels and values. */
   get byteLength(): number {
-    return this.usage.bytes;
+    return this.usage.bytes + this.rows * this.columns.length * LEVEL_BYTES;
   }
 
+  /** An absent field gets its nulls only before its next value, so that a sparse row does not visit every column. */
   add(row: JsonIndex): void {
-    this.root.add(row, ROOT_NODE, 0);
+    for (let node = row.first(ROOT_NODE); node !== NO_NODE; node = row.next(node)) {
+      // A key has no column if it is omitted, or was only ever null.
+      const member = this.stored.get(row.key(node));
+      if (!member) continue;
+
+      this.addMissingRows(member);
+      member.objects++;
+      addValue(member.field, row, node, 0);
+    }
     this.rows++;
   }
 
-  /** Starts the next row group in the same memory. */
-  clear(): void {
+  /** Passes each column to `write`, and starts the next row group in the same memory. */
+  flush<T>(write: (column: Column) => T): T[] {
+    for (const member of this.members) {
+      this.addMissingRows(member);
+      member.objects = 0;
+    }
+    const results = this.columns.map(write);
+
     for (const column of this.columns) column.clear();
     this.rows = 0;
     this.usage.bytes = 0;
+    return results;
   }
 
-  private createStruct(fields: Fields, position: Position, omitted: readonly string[] = []): StructWriter {
-    const members = new Map<string, FieldWriter>();
+  private addMissingRows(member: Member): void {
+    if (member.objects === this.rows) return;
+    member.field.addNulls(0, 0, this.rows - member.objects);
+    member.objects = this.rows;
+  }
+
+  private createMembers(fields: Fields, position: Position): Map<string, Member> {
+    const members = new Map<string, Member>();
     for (const [name, type] of fields) {
       const inner = { ...position, path: [...position.path, name], definition: position.definition + 1 };
-      members.set(name, this.createField(type, inner));
+      members.set(name, { field: this.createField(type, inner), objects: 0 });
     }
-    return new StructWriter(members, position.definition, omitted);
+    return members;
   }
 
   private createField(type: FieldType, position: Position): FieldWriter {
-    if (type.kind === "struct") return this.createStruct(type.fields, position);
+    if (type.kind === "struct") return new StructWriter(this.createMembers(type.fields, position), position.definition);
     if (type.kind === "array") {
       const path = [...position.path, "list", "element"];
       const inner = { path, definition: position.definition + 2, repetition: position.repetition + 1 };
@@ -80,52 +116,41 @@ export class Shredder {
 
 function addValue(field: FieldWriter, row: JsonIndex, node: number, repetition: number): void {
   if (isNull(row, node) || (isEmptyString(row, node) && !field.takesEmptyString))
-    field.addNull(field.definition - 1, repetition);
+    field.addNulls(field.definition - 1, repetition, 1);
   else field.add(row, node, repetition);
-}
-
-interface Member {
-  readonly field: FieldWriter;
-  /** The number of the last object that had it. */
-  lastObject: number;
 }
 
 class StructWriter implements FieldWriter {
   readonly definition: number;
   readonly takesEmptyString = false;
-  private readonly members: Member[] = [];
-  private readonly byName = new Map<string, Member>();
+  private readonly members: readonly Member[];
+  private readonly byName: ReadonlyMap<string, Member>;
   private objects = 0;
 
-  constructor(fields: ReadonlyMap<string, FieldWriter>, definition: number, omitted: readonly string[]) {
+  constructor(members: ReadonlyMap<string, Member>, definition: number) {
     this.definition = definition;
-    for (const [name, field] of fields) {
-      const member = { field, lastObject: 0 };
-      this.members.push(member);
-      if (!omitted.includes(name)) this.byName.set(name, member);
-    }
+    this.members = [...members.values()];
+    this.byName = members;
   }
 
   add(row: JsonIndex, object: number, repetition: number): void {
-    const number = ++this.objects;
-    let missing = this.members.length;
+    const objects = ++this.objects;
     for (let node = row.first(object); node !== NO_NODE; node = row.next(node)) {
-      // A key has no column if it is omitted, or was only ever null.
       const member = this.byName.get(row.key(node));
       if (!member) continue;
 
-      member.lastObject = number;
-      missing--;
+      member.objects = objects;
       addValue(member.field, row, node, repetition);
     }
 
-    if (missing === 0) return;
-    for (const { field, lastObject } of this.members)
-      if (lastObject !== number) field.addNull(this.definition, repetition);
+    for (const member of this.members) {
+      if (member.objects < objects) member.field.addNulls(this.definition, repetition, 1);
+      member.objects = objects;
+    }
   }
 
-  addNull(definition: number, repetition: number): void {
-    for (const { field } of this.members) field.addNull(definition, repetition);
+  addNulls(definition: number, repetition: number, count: number): void {
+    for (const { field } of this.members) field.addNulls(definition, repetition, count);
   }
 }
 
@@ -144,13 +169,13 @@ class ListWriter implements FieldWriter {
 
   add(row: JsonIndex, array: number, repetition: number): void {
     const first = row.first(array);
-    if (first === NO_NODE) this.item.addNull(this.definition, repetition);
+    if (first === NO_NODE) this.item.addNulls(this.definition, repetition, 1);
     for (let node = first; node !== NO_NODE; node = row.next(node))
       addValue(this.item, row, node, node === first ? repetition : this.repetition);
   }
 
-  addNull(definition: number, repetition: number): void {
-    this.item.addNull(definition, repetition);
+  addNulls(definition: number, repetition: number, count: number): void {
+    this.item.addNulls(definition, repetition, count);
   }
 }
 

@@ -1,8 +1,8 @@
 /** The least and greatest value of a column chunk, by which readers skip row groups. */
-import type { ColumnMetaData } from "hyparquet";
 import { type Column, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
+import type { ChunkMetadata } from "./written-metadata.ts";
 
-type Statistics = NonNullable<ColumnMetaData["statistics"]> & { readonly nan_count?: bigint };
+type Statistics = NonNullable<ChunkMetadata["statistics"]> & { readonly nan_count?: bigint };
 type Bound = NonNullable<Statistics["min_value"]>;
 
 /** How the values of a type are sorted. It refers to each by its offset. */

@@ -1,7 +1,6 @@
 import { type CodecName, openBlockCompressor } from "@mqb/codecs";
 import { JsonIndex } from "@mqb/json";
 import { asBuffer } from "@mqb/sdk";
-import type { RowGroup } from "hyparquet";
 import type { ByteWriter } from "hyparquet-writer";
 import type { writeIndexes } from "hyparquet-writer/src/indexes.js";
 import type { writeMetadata } from "hyparquet-writer/src/metadata.js";
@@ -10,13 +9,14 @@ import type { Fields } from "./field-type.ts";
 import { wholeLines } from "./lines.ts";
 import { ACCEPTED_ROW } from "./nodes.ts";
 import { Shredder, schemaElements } from "./shredder.ts";
+import type { RowGroup } from "./written-metadata.ts";
 
 /** The `created_by` of the files that `ParquetFile` writes. */
 export const CREATED_BY = "mqb (hyparquet-writer)";
 
 const MIB = 1024 * 1024;
 /** Each column chunk has a fixed cost, so a group with many columns is larger. The sizes are those of levels and values. */
-const ROW_GROUP = { rows: 65_536, minBytes: 4 * MIB, bytesPerColumn: 16 * 1024, maxBytes: 32 * MIB };
+const ROW_GROUP = { rows: 65_536, minBytes: 4 * MIB, bytesPerColumn: 16 * 1024, maxBytes: 16 * MIB };
 const CODECS = { gzip: "GZIP", lz4: "LZ4_RAW", zstd: "ZSTD" } as const;
 const MAGIC = Buffer.from("PAR1");
 const NEWLINE = 0x0a;
@@ -106,7 +106,7 @@ export class ParquetFile {
 
   private addLines(lines: Buffer, shredder: Shredder): void {
     const { rows, minBytes, bytesPerColumn, maxBytes } = ROW_GROUP;
-    const groupBytes = Math.min(Math.max(shredder.columns.length * bytesPerColumn, minBytes), maxBytes);
+    const groupBytes = Math.min(Math.max(shredder.columnCount * bytesPerColumn, minBytes), maxBytes);
     const row = new JsonIndex();
     for (let start = 0; start < lines.length; ) {
       const end = lines.indexOf(NEWLINE, start);
@@ -118,20 +118,20 @@ export class ParquetFile {
   }
 
   private endGroup(shredder: Shredder): void {
-    if (shredder.rows === 0 || shredder.columns.length === 0) return;
+    if (shredder.rows === 0 || shredder.columnCount === 0) return;
 
     const start = this.bytes.offset;
     const writer = new ChunkWriter(this.format, this.bytes);
-    const written = shredder.columns.map((column) => writer.write(column));
+    const { rows } = shredder;
+    const written = shredder.flush((column) => writer.write(column));
     const columns = written.map(({ chunk }) => chunk);
     for (const chunk of written) this.chunks.push(chunk);
     this.groups.push({
       columns,
-      num_rows: BigInt(shredder.rows),
+      num_rows: BigInt(rows),
       total_byte_size: columns.reduce((size, chunk) => size + chunk.meta_data!.total_uncompressed_size, 0n),
       total_compressed_size: BigInt(this.bytes.offset - start),
     });
-    shredder.clear();
   }
 
   private takeBytes(): Buffer {
