@@ -1,7 +1,7 @@
 import type { BlockCompressor } from "@mqb/codecs";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { ByteWriter } from "hyparquet-writer";
-import { type Column, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
+import { type Chunk, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
 import { bitWidth, buildDictionary, type Dictionary } from "./dictionary-encoder.ts";
 import { writeHybrid } from "./hybrid-encoder.ts";
 import { statisticsOf } from "./statistics.ts";
@@ -45,7 +45,7 @@ export class ChunkWriter {
     this.file = file;
   }
 
-  write(column: Column): WrittenChunk {
+  write(column: Chunk): WrittenChunk {
     const { file } = this;
     const { values } = column;
     const type = column.element.type!;
@@ -57,8 +57,8 @@ export class ChunkWriter {
     if (dictionary) this.writeDictionaryPage(dictionary.entries);
 
     const pages: OffsetIndex["page_locations"] = [];
-    for (let from = CHUNK_START; from.entry < column.entries; ) {
-      const to = pageEnd(column, values, from, dictionary ? Infinity : PAGE.bytes);
+    for (let from = CHUNK_START; from.entry < column.definitions.length; ) {
+      const to = pageEnd(column, from, dictionary ? Infinity : PAGE.bytes);
       const { offset } = file;
       this.writeDataPage(column, from, to, encoding, dictionary);
       pages.push({
@@ -76,7 +76,7 @@ export class ChunkWriter {
         type,
         path_in_schema: [...column.path],
         codec: this.format.codec,
-        num_values: BigInt(column.entries),
+        num_values: BigInt(column.definitions.length),
         total_compressed_size: BigInt(file.offset - start),
         total_uncompressed_size: BigInt(file.offset - start + this.saved),
         data_page_offset: pages[0]!.offset,
@@ -99,7 +99,7 @@ export class ChunkWriter {
   }
 
   private writeDataPage(
-    column: Column,
+    column: Chunk,
     from: Boundary,
     to: Boundary,
     encoding: Encoding,
@@ -146,11 +146,16 @@ export class ChunkWriter {
   }
 }
 
-function pageEnd(column: Column, values: PlainValues, from: Boundary, maxBytes: number): Boundary {
-  const { entries, definitions, repetitions, definition } = column;
+function pageEnd(column: Chunk, from: Boundary, maxBytes: number): Boundary {
+  const { definitions, repetitions, definition, values } = column;
   const isRepeated = column.repetition > 0;
+  // Outside of lists, each entry is a row, so the last page needs no count.
+  const rest = { bytes: values.bytes.length - from.byte, entries: definitions.length - from.entry };
+  if (!isRepeated && rest.bytes <= maxBytes && rest.entries <= PAGE.entries)
+    return { row: definitions.length, entry: definitions.length, value: values.count, byte: values.bytes.length };
+
   let { row, entry, value, byte } = from;
-  for (; entry < entries; entry++) {
+  for (; entry < definitions.length; entry++) {
     if (!isRepeated || repetitions[entry] === 0) {
       if (byte - from.byte >= maxBytes || entry - from.entry >= PAGE.entries) break;
       row++;

@@ -3,14 +3,13 @@ import { readFloat } from "@mqb/sdk/tables";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { ScalarType } from "./field-type.ts";
 import { type Leaf, leafOf, type PhysicalValue } from "./leaf.ts";
+import { LevelRuns, type Levels, type Usage } from "./level-runs.ts";
 import { readPlain } from "./nodes.ts";
 
 /** The length that precedes each value of variable width. */
 export const LENGTH_BYTES = 4;
-export const LEVEL_BYTES: number = Uint16Array.BYTES_PER_ELEMENT;
 
 const BACKSLASH = 0x5c;
-const INITIAL_LEVELS = 32;
 const WIDTHS: Readonly<Record<string, number>> = { BOOLEAN: 1, INT32: 4, FLOAT: 4, INT64: 8, DOUBLE: 8 };
 
 /** Where a field is in the schema. */
@@ -19,11 +18,6 @@ export interface Position {
   /** The greatest levels. */
   readonly definition: number;
   readonly repetition: number;
-}
-
-/** The memory that the columns of a row group have filled, except for the first level of each row. */
-export interface Usage {
-  bytes: number;
 }
 
 /** The values of a column in Parquet's plain encoding, except that a boolean takes a byte. */
@@ -35,23 +29,24 @@ export interface PlainValues {
   readonly width: number;
 }
 
+/** One column of a row group. */
+export interface Chunk extends Position, Levels {
+  readonly element: Leaf["element"];
+  readonly values: PlainValues;
+}
+
 /** Returns the offset after the value at `start`. */
 export function valueEnd({ view, width }: PlainValues, start: number): number {
   return start + (width > 0 ? width : LENGTH_BYTES + view.getUint32(start, true));
 }
 
 /** Collects the levels and values of one scalar field for a row group. */
-export class Column implements Position {
-  readonly path: readonly string[];
+export class Column {
   readonly definition: number;
-  readonly repetition: number;
-  readonly element: Leaf["element"];
   readonly takesEmptyString: boolean;
-  /** The number of values and nulls. */
-  entries = 0;
-  /** Only the first `entries` are set. Repetition levels are kept only within a list. */
-  definitions: Uint16Array = new Uint16Array(INITIAL_LEVELS);
-  repetitions: Uint16Array = new Uint16Array(INITIAL_LEVELS);
+  private readonly position: Position;
+  private readonly element: Leaf["element"];
+  private readonly levels: LevelRuns;
   private count = 0;
   private readonly kind: ScalarType["kind"];
   private readonly width: number;
@@ -63,11 +58,11 @@ export class Column implements Position {
   private view: DataView = viewOf(this.out.bytes);
   private viewed = this.out.bytes;
 
-  constructor(type: ScalarType, { path, definition, repetition }: Position, usage: Usage) {
+  constructor(type: ScalarType, position: Position, usage: Usage) {
     const { element, read, convert } = leafOf(type);
-    this.path = path;
-    this.definition = definition;
-    this.repetition = repetition;
+    this.position = position;
+    this.definition = position.definition;
+    this.levels = new LevelRuns(usage);
     this.element = element;
     this.takesEmptyString = element.type === "BYTE_ARRAY";
     this.kind = type.kind;
@@ -76,11 +71,6 @@ export class Column implements Position {
     // The schema has compared the digits already.
     this.convert = element.type === "DOUBLE" ? readFloat : convert;
     this.usage = usage;
-  }
-
-  get values(): PlainValues {
-    const bytes = this.out.written();
-    return { bytes, view: viewOf(bytes), count: this.count, width: this.width };
   }
 
   add(row: JsonIndex, node: number, repetition: number): void {
@@ -96,29 +86,22 @@ export class Column implements Position {
 
     this.count++;
     this.usage.bytes += out.length - start;
-    this.addLevels(this.definition, repetition);
+    this.levels.add(this.definition, repetition, 1);
   }
 
   addNulls(definition: number, repetition: number, count: number): void {
-    for (let added = 0; added < count; added++) this.addLevels(definition, repetition);
+    this.levels.add(definition, repetition, count);
   }
 
-  clear(): void {
-    this.entries = 0;
+  /** Empties the column. The result is valid until the next `add`. */
+  take(): Chunk {
+    const { position, element, count, width } = this;
+    const bytes = this.out.written();
     this.count = 0;
     this.out.length = 0;
-  }
 
-  private addLevels(definition: number, repetition: number): void {
-    const entry = this.entries++;
-    if (entry === this.definitions.length) {
-      this.definitions = doubled(this.definitions);
-      if (this.repetition > 0) this.repetitions = doubled(this.repetitions);
-    }
-
-    this.definitions[entry] = definition;
-    if (this.repetition > 0) this.repetitions[entry] = repetition;
-    if (repetition > 0) this.usage.bytes += 2 * LEVEL_BYTES;
+    const values = { bytes, view: viewOf(bytes), count, width };
+    return { ...position, ...this.levels.take(position.repetition > 0), element, values };
   }
 
   private addBytes(row: JsonIndex, node: number): void {
@@ -166,12 +149,6 @@ export class Column implements Position {
 
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
-function doubled(levels: Uint16Array): Uint16Array {
-  const larger = new Uint16Array(2 * levels.length);
-  larger.set(levels);
-  return larger;
 }
 
 function hasEscape(row: JsonIndex, string: number): boolean {

@@ -4,9 +4,10 @@
  */
 import { type JsonIndex, NO_NODE, ROOT_NODE } from "@mqb/json";
 import type { SchemaElement } from "hyparquet-writer";
-import { Column, LEVEL_BYTES, type Position, type Usage } from "./column.ts";
+import { type Chunk, Column, type Position } from "./column.ts";
 import { type Fields, type FieldType, isScalar } from "./field-type.ts";
 import { leafOf } from "./leaf.ts";
+import type { Usage } from "./level-runs.ts";
 import { isEmptyString, isNull } from "./nodes.ts";
 
 /** Writes the values of one field to the columns below it. */
@@ -54,7 +55,7 @@ export class Shredder {
 
   /** The size of the levels and values. */
   get byteLength(): number {
-    return this.usage.bytes + this.rows * this.columns.length * LEVEL_BYTES;
+    return this.usage.bytes;
   }
 
   /** An absent field gets its nulls only before its next value, so that a sparse row does not visit every column. */
@@ -72,14 +73,12 @@ export class Shredder {
   }
 
   /** Passes each column to `write`, and starts the next row group in the same memory. */
-  flush<T>(write: (column: Column) => T): T[] {
+  flush<T>(write: (chunk: Chunk) => T): T[] {
     for (const member of this.members) {
       this.addMissingRows(member);
       member.objects = 0;
     }
-    const results = this.columns.map(write);
-
-    for (const column of this.columns) column.clear();
+    const results = this.columns.map((column) => write(column.take()));
     this.rows = 0;
     this.usage.bytes = 0;
     return results;

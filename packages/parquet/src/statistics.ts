@@ -1,5 +1,5 @@
 /** The least and greatest value of a column chunk, by which readers skip row groups. */
-import { type Column, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
+import { type Chunk, LENGTH_BYTES, type PlainValues, valueEnd } from "./column.ts";
 import type { ChunkMetadata } from "./written-metadata.ts";
 
 type Statistics = NonNullable<ChunkMetadata["statistics"]> & { readonly nan_count?: bigint };
@@ -51,8 +51,8 @@ const BYTES: Order = {
 };
 
 /** @param distinct Has each of the column's values at least once. */
-export function statisticsOf({ element, entries, values }: Column, distinct: PlainValues): Statistics {
-  const nulls = { null_count: BigInt(entries - values.count) };
+export function statisticsOf({ element, definitions, values }: Chunk, distinct: PlainValues): Statistics {
+  const nulls = { null_count: BigInt(definitions.length - values.count) };
   if (element.type === "FLOAT" || element.type === "DOUBLE") return { ...nulls, ...floatStatistics(values) };
   if (distinct.count === 0) return nulls;
 
@@ -67,7 +67,7 @@ export function statisticsOf({ element, entries, values }: Column, distinct: Pla
   return { ...nulls, min_value: read(distinct, least), max_value: read(distinct, greatest) };
 }
 
-function orderOf({ type, converted_type: annotation }: Column["element"]): Order {
+function orderOf({ type, converted_type: annotation }: Chunk["element"]): Order {
   const isUnsigned = annotation?.startsWith("UINT") === true;
   if (type === "BOOLEAN") return BOOLEAN;
   if (type === "INT32") return isUnsigned ? UINT32 : INT32;

@@ -17,8 +17,6 @@ import { type AddedRows, linesAt, type ParquetContext, ParquetRows, type RowOpti
 
 /** The estimated memory of the rows at which they are encoded as a row group. */
 const ROW_GROUP_BYTES = 12 * 1024 * 1024;
-/** Encoding a row takes twice the bytes of its JSON, and this much for the level of each column, even if it is null. */
-const BYTES_PER_COLUMN = 2;
 const TARGET = "the Parquet output";
 
 export interface ParquetOptions extends RowOptions {
@@ -135,7 +133,6 @@ class ParquetEncoder implements FileEncoder {
   /** The version of the schema that `file` has. */
   private version = Infinity;
   private lines: Buffer[] = [];
-  private rows = 0;
   private payloadBytes = 0;
 
   constructor(schema: RowSchema, begin: (columns: Fields) => ParquetFile) {
@@ -143,8 +140,9 @@ class ParquetEncoder implements FileEncoder {
     this.begin = begin;
   }
 
+  /** Encoding a row takes twice the bytes of its JSON. */
   get bufferedBytes(): number {
-    return 2 * this.payloadBytes + this.rows * this.schema.width * BYTES_PER_COLUMN;
+    return 2 * this.payloadBytes;
   }
 
   accepts(batch: PreparedBatch): boolean {
@@ -154,7 +152,6 @@ class ParquetEncoder implements FileEncoder {
   async append(batch: PreparedBatch, indices: Uint32Array): Promise<readonly Buffer[]> {
     const lines = linesAt(batch as PreparedRows, indices);
     this.lines.push(lines);
-    this.rows += indices.length;
     this.payloadBytes += lines.length;
     return this.bufferedBytes >= ROW_GROUP_BYTES ? this.encode() : [];
   }
@@ -174,10 +171,9 @@ class ParquetEncoder implements FileEncoder {
   }
 
   private encode(): Buffer[] {
-    if (this.rows === 0) return [];
+    if (this.payloadBytes === 0) return [];
     const lines = Buffer.concat(this.lines);
     this.lines = [];
-    this.rows = 0;
     this.payloadBytes = 0;
     return [this.open().write(lines)];
   }
