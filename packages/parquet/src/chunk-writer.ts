@@ -53,7 +53,8 @@ export class ChunkWriter {
     this.saved = 0;
 
     const dictionary = type === "BOOLEAN" ? undefined : buildDictionary(values);
-    const encoding = dictionary ? "RLE_DICTIONARY" : type === "BOOLEAN" ? "RLE" : "PLAIN";
+    const directEncoding = type === "BOOLEAN" ? "RLE" : "PLAIN";
+    const encoding = dictionary ? "RLE_DICTIONARY" : directEncoding;
     if (dictionary) this.writeDictionaryPage(dictionary.entries);
 
     const pages: OffsetIndex["page_locations"] = [];
