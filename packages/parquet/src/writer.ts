@@ -16,7 +16,10 @@ export const CREATED_BY = "mqb (hyparquet-writer)";
 
 const MIB = 1024 * 1024;
 /** Each column chunk has a fixed cost, so a group with many columns is larger. The sizes are those of levels and values. */
-const ROW_GROUP = { rows: 65_536, minBytes: 4 * MIB, bytesPerColumn: 16 * 1024, maxBytes: 16 * MIB };
+const GROUP_BYTES = { min: 4 * MIB, perColumn: 16 * 1024, max: 16 * MIB };
+const MAX_GROUP_ROWS = 65_536;
+/** Bounds rows × columns, because nulls take memory in a reader. */
+const MAX_GROUP_CELLS = 2 ** 25;
 const CODECS = { gzip: "GZIP", lz4: "LZ4_RAW", zstd: "ZSTD" } as const;
 const MAGIC = Buffer.from("PAR1");
 const NEWLINE = 0x0a;
@@ -105,14 +108,16 @@ export class ParquetFile {
   }
 
   private addLines(lines: Buffer, shredder: Shredder): void {
-    const { rows, minBytes, bytesPerColumn, maxBytes } = ROW_GROUP;
-    const groupBytes = Math.min(Math.max(shredder.columnCount * bytesPerColumn, minBytes), maxBytes);
+    const { columnCount } = shredder;
+    const maxBytes = Math.min(Math.max(columnCount * GROUP_BYTES.perColumn, GROUP_BYTES.min), GROUP_BYTES.max);
+    const maxRows = Math.min(MAX_GROUP_ROWS, MAX_GROUP_CELLS / columnCount);
+
     const row = new JsonIndex();
     for (let start = 0; start < lines.length; ) {
       const end = lines.indexOf(NEWLINE, start);
       row.read(lines, start, end, ACCEPTED_ROW);
       shredder.add(row);
-      if (shredder.rows === rows || shredder.byteLength >= groupBytes) this.endGroup(shredder);
+      if (shredder.rows >= maxRows || shredder.byteLength >= maxBytes) this.endGroup(shredder);
       start = end + 1;
     }
   }
