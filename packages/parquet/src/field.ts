@@ -231,6 +231,10 @@ export class StructField implements Field {
     return this.fields.size + this.pending.size;
   }
 
+  private get maxWidth(): number {
+    return this.isDeclared ? MAX_COLUMNS : MAX_KEYS;
+  }
+
   type(): FieldType & { kind: "struct" } {
     return { kind: "struct", fields: new Map(Array.from(this.fields, ([name, field]) => [name, field.type()])) };
   }
@@ -250,6 +254,16 @@ export class StructField implements Field {
     if (!this.isDeclared || isEmptyCell(row, node, origin.rule)) return;
     if (row.kind(node) !== FieldKind.object) throw new Misfit(this, "it is not an object");
     this.checkMembers(row, node, withinValue(origin), NO_NAMES);
+  }
+
+  /** Whether `checkMembers` could refuse a key of the row. It needs no key to be decoded. */
+  mayRefuseKey(row: JsonIndex, object: number): boolean {
+    if (this.owner.onRescue) return false;
+
+    let { width } = this;
+    for (let member = row.first(object); member !== NO_NODE; member = row.next(member))
+      if (!row.hasPlainKey(member) || ++width > this.maxWidth) return true;
+    return false;
   }
 
   /** @param omitted The keys to ignore. */
@@ -316,7 +330,7 @@ export class StructField implements Field {
     if (LONE_SURROGATE.test(name)) return "a key is not valid Unicode";
     if (this.owner.onRescue && !isMemberName(name)) return "a key is empty or contains NUL";
 
-    const limit = this.isDeclared ? MAX_COLUMNS : MAX_KEYS;
+    const limit = this.maxWidth;
     return this.width + added > limit ? `the schema would have more than ${limit} fields` : undefined;
   }
 

@@ -255,6 +255,8 @@ export class RowSchema implements Owner {
   }
 
   private check(origin: RowOrigin): void {
+    if (this.declared.size === 0 && !this.root.mayRefuseKey(this.row, ROOT_NODE)) return;
+
     try {
       this.root.checkMembers(this.row, ROOT_NODE, origin, origin.omitted);
     } catch (error) {
