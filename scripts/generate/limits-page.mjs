@@ -59,7 +59,7 @@ export function limitsPage() {
         ],
         [
           "Copies of a parent",
-          size(constant("plugins/transform/src/split.ts", "MAX_EXPANDED_BYTES")),
+          size(constant("plugins/transform/src/split/part-writer.ts", "MAX_EXPANDED_BYTES")),
           "`split` with `keep_parent`",
         ],
         [
