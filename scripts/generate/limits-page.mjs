@@ -198,7 +198,7 @@ export function limitsPage() {
         ],
         [
           "Empty items of an Avro message",
-          count(constant("plugins/schema-registry/src/formats/avro.ts", "MAX_EMPTY_ITEMS")),
+          count(constant("plugins/schema-registry/src/formats/avro-decoding.ts", "MAX_EMPTY_ITEMS")),
           "items that take no bytes, such as nulls",
         ],
         [

@@ -4,6 +4,7 @@ import { COLON, COMMA, QUOTE } from "./ascii.ts";
 import { FieldKind } from "./fields.ts";
 import type { JsonIndex } from "./json-index.ts";
 import { NO_NODE } from "./json-records.ts";
+import { withScratchBuffer } from "./scratch.ts";
 import { writeJson } from "./write.ts";
 
 /** Matches all but the ASCII characters that need no escape. */
@@ -13,10 +14,11 @@ const NOT_PLAIN = /[^ !#-[\]-~]/;
 export function writeCompact(index: JsonIndex, node: number, out: ByteSink): void {
   if (index.isCompact(node)) out.copy(index.bytes, index.start(node), index.end(node));
   else if (index.kind(node) === FieldKind.string || index.hasDuplicates(node)) out.put(writeJson(index.value(node)));
-  else writeChildren(index, node, out);
+  else writeChildren(index, node, out, writeCompact);
 }
 
-function writeChildren(index: JsonIndex, container: number, out: ByteSink): void {
+/** Appends an object or an array without whitespace. `write` appends each value in it. */
+export function writeChildren(index: JsonIndex, container: number, out: ByteSink, write: typeof writeCompact): void {
   const isObject = index.kind(container) === FieldKind.object;
   const first = index.first(container);
 
@@ -24,7 +26,7 @@ function writeChildren(index: JsonIndex, container: number, out: ByteSink): void
   for (let child = first; child !== NO_NODE; child = index.next(child)) {
     if (child !== first) out.byte(COMMA);
     if (isObject) writeKey(index, child, out);
-    writeCompact(index, child, out);
+    write(index, child, out);
   }
   out.byte(index.bytes[index.end(container) - 1]!);
 }
@@ -46,6 +48,9 @@ export function writeString(text: string, out: ByteSink): void {
     out.byte(QUOTE);
   }
 }
+
+/** Returns what `write` appends, in a new buffer. Its type leaves out `GrowingBuffer`, which the stable API must not load. */
+export const collectBytes: (write: (out: ByteSink) => void) => Buffer = withScratchBuffer;
 
 /** Returns a key and a colon. Keep the result, and append it with `constant`. */
 export function encodeKey(key: string): Buffer {

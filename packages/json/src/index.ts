@@ -4,8 +4,7 @@
  */
 
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
-export { collectBytes } from "./collect.ts";
-export { encodeKey, writeCompact, writeKey, writeString } from "./compact.ts";
+export { collectBytes, encodeKey, writeChildren, writeCompact, writeKey, writeString } from "./compact.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";
 export { framingError, jsonErrors } from "./errors.ts";
 export { compileFields, type FieldFinder, FieldKind } from "./fields.ts";

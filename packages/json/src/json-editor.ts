@@ -1,5 +1,6 @@
 import type { ByteSink } from "@mqb/core/plugin";
-import { GrowingBuffer } from "@mqb/core/unstable";
+import { CLOSE_OBJECT, COMMA, OPEN_OBJECT, SPACE } from "./ascii.ts";
+import { withScratchBuffer } from "./scratch.ts";
 import { encodeKey } from "./compact.ts";
 import { FieldKind } from "./fields.ts";
 import { JsonIndex } from "./json-index.ts";
@@ -27,12 +28,10 @@ interface Edit {
   moved: number;
 }
 
-const [SPACE, COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x20, 0x2c, 0x7b, 0x7d];
 const NO_BYTES = Buffer.alloc(0);
 const NULL = Buffer.from("null");
 const MAX_SEARCHED_MEMBERS = 16;
 const MAX_CACHED_KEYS = 1024;
-const MAX_KEPT_SCRATCH = 1024 * 1024;
 
 /**
  * Sets and removes fields of one document, and leaves all other bytes unchanged. It collects the edits, and `write` applies them
@@ -53,7 +52,6 @@ export class JsonEditor {
   private readonly edits: (Edit | undefined)[] = [];
   private readonly editedNodes: number[] = [];
   private readonly keys = new Map<string, Buffer>();
-  private scratch: GrowingBuffer | undefined;
   private bytes: Uint8Array = NO_BYTES;
   private start = 0;
   private end = 0;
@@ -149,11 +147,7 @@ export class JsonEditor {
 
   /** Returns the edited document in a new buffer. */
   toBuffer(): Buffer {
-    const scratch = (this.scratch ??= new GrowingBuffer());
-    scratch.length = 0;
-    this.write(scratch);
-    if (scratch.length > MAX_KEPT_SCRATCH) this.scratch = undefined;
-    return Buffer.from(scratch.written());
+    return withScratchBuffer((out) => this.write(out));
   }
 
   private reset(bytes: Uint8Array, start: number, end: number): void {

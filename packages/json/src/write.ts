@@ -11,7 +11,7 @@ import {
   QUOTE,
   SPACE,
 } from "./ascii.ts";
-import { collectBytes } from "./collect.ts";
+import { withScratchBuffer } from "./scratch.ts";
 import { JsonNumber } from "./number.ts";
 import { isJsonArray, isJsonObject, type JsonObject, type JsonValue } from "./value.ts";
 
@@ -20,12 +20,12 @@ const MAX_LOOP_CHARACTERS = 128;
 
 /** Serializes a value as UTF-8 without whitespace, preserving the text of numbers. */
 export function writeJson(value: JsonValue): Buffer {
-  return collectBytes((out) => writeValue(value, false, out));
+  return withScratchBuffer((out) => writeValue(value, false, out));
 }
 
 /** Serializes equal values identically: keys are sorted by UTF-16 code units, and numbers are canonical. */
 export function canonicalJson(value: JsonValue): Buffer {
-  return collectBytes((out) => writeValue(value, true, out));
+  return withScratchBuffer((out) => writeValue(value, true, out));
 }
 
 /** Whether two values are equal: numbers by value, objects without regard to order. */

@@ -1,7 +1,7 @@
 import { isMqbError, type MessageBatch } from "@mqb/sdk";
 import type { TableDescription } from "@mqb/sdk/tables";
 import type * as Library from "hyparquet";
-import { BatchBuilder } from "./batch-builder.ts";
+import { RowBatcher } from "./row-batcher.ts";
 import type { ByteRange } from "./chunk-stream.ts";
 import { describeField } from "./column-types.ts";
 import { Damage } from "./damage.ts";
@@ -53,7 +53,7 @@ export class ParquetReader {
   /** The first row of each group. */
   private readonly groupStarts: number[] = [];
   private readonly rows: RowWriter;
-  private readonly batch: BatchBuilder;
+  private readonly batch: RowBatcher;
   private group: OpenGroup | undefined;
 
   private constructor(
@@ -79,7 +79,7 @@ export class ParquetReader {
 
     this.description = { columns: schema.children.flatMap((child) => describeField(child) ?? []), primaryKey: [] };
     this.rows = new RowWriter(schema, source.name);
-    this.batch = new BatchBuilder(this.rows);
+    this.batch = new RowBatcher(this.rows);
     for (const { columns } of this.groups) {
       if (columns.length !== this.rows.columns.length) throw new Damage("a row group does not match its schema");
       for (const column of columns) checkSupport(column, source.name);

@@ -212,7 +212,8 @@ export class RowSchema implements Owner {
     const { columns } = origin;
     if (!this.described.has(columns)) {
       // A description may have only some columns, and a row only its key.
-      if ([...columns.keys()].every((name) => row.member(ROOT_NODE, name) !== NO_NODE)) this.addToOrder(this.keys());
+      if ([...columns.keys()].every((name) => row.member(ROOT_NODE, name) !== NO_NODE))
+        this.addToOrder(row.keys(ROOT_NODE));
       this.describe(columns);
       for (const [name, type] of origin.fallbacks ?? []) this.fallbacks.set(name, type);
     }
@@ -221,18 +222,11 @@ export class RowSchema implements Owner {
     const { width } = root;
     const split = root.addMembers(row, ROOT_NODE, origin, origin.omitted);
     const mayHaveNewKey = root.width > width || this.unseen.size > 0;
-    if (!this.hasFixed && mayHaveNewKey) this.addToOrder(split?.kept.keys() ?? this.keys());
+    if (!this.hasFixed && mayHaveNewKey) this.addToOrder(split?.kept.keys() ?? row.keys(ROOT_NODE));
     if (!split) return undefined;
 
     this.addRescueColumn();
     return writeJson(split.kept.set(RESCUE_COLUMN, split.rescued));
-  }
-
-  private keys(): string[] {
-    const { row } = this;
-    const keys: string[] = [];
-    for (let member = row.first(ROOT_NODE); member !== NO_NODE; member = row.next(member)) keys.push(row.key(member));
-    return keys;
   }
 
   private addToOrder(names: Iterable<string>): void {

@@ -112,10 +112,15 @@ async function validateStatement(session: Access, whole: readonly (string | numb
   }
 }
 
-/** SQLite has no `SET column = DEFAULT`. In a default, a bare or double-quoted word is a string and not a column. */
+/** SQLite has no `SET column = DEFAULT`. In a default, an identifier, bare or in any of its quotes, is a string and not a column. */
 function defaultExpression(text: string): string {
-  const word = /^(?!(?:null|true|false|current_(?:date|time|timestamp))$)(?:([a-z_]\w*)|"([^"]*)")$/i.exec(text);
-  return word ? quoteString(word[1] ?? word[2]!) : `(${text})`;
+  if (/^(?:null|true|false|current_(?:date|time|timestamp))$/i.test(text)) return `(${text})`;
+  if (/^[a-z_\u0080-\uffff][\w$\u0080-\uffff]*$/i.test(text)) return quoteString(text);
+  if (/^\[[^\]]*\]$/.test(text)) return quoteString(text.slice(1, -1));
+  if (!/^(?:"(?:[^"]|"")*"|`(?:[^`]|``)*`)$/.test(text)) return `(${text})`;
+
+  const quote = text[0]!;
+  return quoteString(text.slice(1, -1).replaceAll(quote + quote, quote));
 }
 
 function describeTable(session: Access, table: TableName): TableInfo | undefined {

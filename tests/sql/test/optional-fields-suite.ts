@@ -156,6 +156,14 @@ const SCENARIOS: Record<string, Scenario> = {
     fields: { a: NUMBERS, b: NUMBERS, c: ['"2020-01-01 00:00:00"'] },
     queries: ["SELECT k, line, a, b, c > '2021-01-01' FROM t ORDER BY line"],
   },
+  "defaults that are written as identifiers": {
+    schema: {
+      sqlite: table(
+        'a text DEFAULT [p q], b text DEFAULT `p``q`, c text DEFAULT nö$, d text DEFAULT "a""b", e text DEFAULT line',
+      ),
+    },
+    fields: { a: TEXTS, b: TEXTS, c: TEXTS, d: TEXTS, e: TEXTS },
+  },
   "a view of a table with defaults": {
     schema: {
       postgres: (common) => [

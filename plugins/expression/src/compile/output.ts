@@ -1,11 +1,10 @@
 /** Writes values, and parts of the payload whose values are never built, as `toJson` does. */
-import { FieldKind, type JsonIndex, NO_NODE, writeKey } from "@mqb/json";
+import { FieldKind, type JsonIndex, NO_NODE, writeChildren } from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import { readNumberText } from "../number/text.ts";
 import { fromJson, toJson, type Value } from "../value.ts";
 
 const MAX_EXACT_LENGTH = 15;
-const COMMA = 0x2c;
 const MINUS = 0x2d;
 const POINT = 0x2e;
 const ZERO = 0x30;
@@ -25,21 +24,8 @@ export function writeIndexed(index: JsonIndex, node: number, into: ByteSink): vo
   } else if (index.kind(node) === FieldKind.string || index.hasDuplicates(node)) {
     writeValue(fromJson(index.value(node)), into);
   } else {
-    writeChildren(index, node, into);
+    writeChildren(index, node, into, writeIndexed);
   }
-}
-
-function writeChildren(index: JsonIndex, container: number, into: ByteSink): void {
-  const isObject = index.kind(container) === FieldKind.object;
-  const first = index.first(container);
-
-  into.byte(index.bytes[index.start(container)]!);
-  for (let child = first; child !== NO_NODE; child = index.next(child)) {
-    if (child !== first) into.byte(COMMA);
-    if (isObject) writeKey(index, child, into);
-    writeIndexed(index, child, into);
-  }
-  into.byte(index.bytes[index.end(container) - 1]!);
 }
 
 /**

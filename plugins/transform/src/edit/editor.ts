@@ -49,7 +49,7 @@ const NONE: readonly never[] = [];
 /** Edits one message at a time: `edit` checks it and collects the changes, and `write` appends the result. */
 export class Editor {
   readonly setters: readonly Setter[];
-  /** The current payload, if no option changes it after `wrap` and `rename`. */
+  /** After `edit`: the payload, if no option but `wrap` and `rename` has changed it. `write` would append the same bytes. */
   untouched: Uint8Array | undefined;
   private readonly settings: EditSettings;
   private readonly renamer: Renamer;

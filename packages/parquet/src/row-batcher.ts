@@ -14,7 +14,7 @@ const BLOCK_BYTES = 4 * 1024 * 1024;
  * Collects rows as JSON Lines. It writes a block of rows in tiles of a few fields each, and joins the tiles at the end,
  * because visiting thousands of columns for each row would miss the CPU's caches at every value.
  */
-export class BatchBuilder {
+export class RowBatcher {
   private readonly writer: RowWriter;
   /** The rows so far, block by block, then tile by tile, then row by row. */
   private readonly pieces = new GrowingBuffer();

@@ -5,7 +5,7 @@ const MAX_KEPT_SCRATCH = 1024 * 1024;
 let scratch: GrowingBuffer | undefined;
 
 /** Returns what `write` appends, in a new buffer. */
-export function collectBytes(write: (out: GrowingBuffer) => void): Buffer {
+export function withScratchBuffer(write: (out: GrowingBuffer) => void): Buffer {
   // A nested call must not get the same buffer.
   const out = scratch ?? new GrowingBuffer();
   scratch = undefined;
