@@ -81,13 +81,13 @@ const OPTIONAL_IN = `CASE WHEN relkind NOT IN ('r', 'p') OR relhasrules THEN NUL
     tgrelid = c.oid OR (c.relkind = 'p' AND c.oid IN (SELECT pg_partition_ancestors(tgrelid))))) THEN 'inserts'
   ELSE 'upserts' END`;
 
-/** The identity columns whose sequence the user may not call. Their own default needs no privilege. */
-const PRIVATE_IDENTITIES = `to_json(ARRAY(
-  SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attidentity <> '' AND NOT attisdropped
-    AND has_sequence_privilege(pg_get_serial_sequence(c.oid::regclass::text, attname), 'USAGE') IS NOT TRUE))`;
+/** Rows that omit these get their own statement, so that the rejection of another row uses up no values of the sequence. */
+const SEQUENCE_COLUMNS = `to_json(ARRAY(
+  SELECT attname FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+  WHERE attrelid = c.oid AND NOT attisdropped AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%')))`;
 
 /** The server rejects ON CONFLICT even if the rule is disabled. */
-const FEATURES = namedTable(`${KEYS}, ${OPTIONAL_IN}, ${PRIVATE_IDENTITIES},
+const FEATURES = namedTable(`${KEYS}, ${OPTIONAL_IN}, ${SEQUENCE_COLUMNS},
   EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
@@ -102,7 +102,7 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const [row] = await preparedRows(client, FEATURES, candidates);
   if (!row) return undefined;
 
-  const [isExact, keyList, optionalIn, identityList, ...flags] = row;
+  const [isExact, keyList, optionalIn, sequenceList, ...flags] = row;
   const sql = candidates[isExact === "t" ? 0 : 1];
   const [
     hasForeignKeys = false,
@@ -115,11 +115,10 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
   const uniqueKeys = keys.map(([, names]) => names);
   const primaryKey = keys.find(([isPrimary]) => isPrimary)?.[1] ?? [];
   const ownRows = isInherited ? `ONLY ${sql}` : undefined;
-  const privateIdentities = JSON.parse(identityList!) as string[];
+  const fromSequences = JSON.parse(sequenceList!) as string[];
   const columns = (await tableColumns(client, sql)).map((column): ColumnInfo => {
-    if (optionalIn == null || privateIdentities.includes(column.name)) return column;
-    // An upsert must reject another value for GENERATED ALWAYS, and cannot assign the stored one.
-    return { ...column, optionalIn: optionalIn === "upserts" && !column.identity ? "upserts" : "inserts" };
+    if (optionalIn == null || fromSequences.includes(column.name)) return column;
+    return { ...column, optionalIn: optionalIn === "upserts" ? "upserts" : "inserts" };
   });
   return {
     sql,
