@@ -1,15 +1,15 @@
 import expression from "@mqb/expression";
 import { batchOf, describeError, isMqbError, Message, type MessageBatch } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { avroSchemaOf, setPayloadOrigins, slabBatch } from "@mqb/sdk/unstable";
 import { CollectingPublisher, fakeContext, integer, pick, type Random, randomFrom, slabOf } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import plugin from "../../src/index.ts";
 import { never } from "../support.ts";
-import { editByReference, flattenByReference, type Options, type Path, Rejected } from "./reference.ts";
+import { type Change, DELETED_KEY, editByReference, flattenByReference, type Options, type Path, Rejected, type Result } from "./reference.ts";
 import { NAMES, print, randomDocument, type Tree } from "./trees.ts";
 
 const CONFIGURATIONS = 400;
-const CHANGE = new Map([["mqb.change.operation", "insert"]]);
 /** A path cannot quote a name that has a quote. */
 const PATH_NAMES = NAMES.filter((name) => !name.includes('"'));
 
@@ -38,6 +38,18 @@ function randomOptions(random: Random): Options {
     remove: [pattern(), ...some(pattern)],
     keep: some(path([])),
   };
+}
+
+function randomChange(random: Random): Change {
+  const operation = pick(random, ["insert", "update", "update", "delete"] as const);
+  return operation === "update" ? { operation, unchanged: NAMES.filter(() => random() < 0.4) } : { operation };
+}
+
+function metadataOf(change: Change): Map<string, string> {
+  const metadata = new Map<string, string>([[CHANGE_METADATA.operation, change.operation]]);
+  if (change.operation === "delete") metadata.set(CHANGE_METADATA.key, DELETED_KEY);
+  if (change.operation === "update") metadata.set(CHANGE_METADATA.unchanged, JSON.stringify(change.unchanged));
+  return metadata;
 }
 
 function configOf({ rename, set, epoch, hash, mask, remove, keep }: Options): object {
@@ -78,7 +90,8 @@ async function compare(
   random: Random,
   name: string,
   config: object,
-  reference: (tree: Tree, isChange: boolean) => string,
+  reference: (tree: Tree, change: Change | undefined) => Result,
+  createChange: (random: Random) => Change,
 ) {
   const { publisher, sink } = await open(name, config);
   const counts = { written: 0, rejected: 0 };
@@ -86,29 +99,34 @@ async function compare(
   for (const toBatch of [slabOf, batchOf, slabOf]) {
     const inputs = Array.from({ length: integer(random, 1, 12) }, () => ({
       tree: randomDocument(random),
-      isChange: random() < 0.2,
+      change: random() < 0.4 ? createChange(random) : undefined,
     }));
-    const messages = inputs.map(({ tree, isChange }) => new Message(print(tree), isChange ? CHANGE : undefined));
+    const messages = inputs.map(({ tree, change }) => new Message(print(tree), change && metadataOf(change)));
     const before = sink.messages.length;
     const outcomes = await publisher.send(toBatch(messages), never);
     const written = sink.messages.slice(before);
 
-    for (const [at, { tree, isChange }] of inputs.entries()) {
+    for (const [at, { tree, change }] of inputs.entries()) {
       const outcome = outcomes?.[at];
       const error = outcome?.type === "failed" ? outcome.error : undefined;
-      const actual = isMqbError(error) ? `${error.code} ${describeError(error)}` : written.shift()!.text();
-      const context = `${JSON.stringify(config)} on ${print(tree)}`;
+      const message = error ? undefined : written.shift()!;
+      const actual = isMqbError(error) ? `${error.code} ${describeError(error)}` : message!.text();
+      const context = `${JSON.stringify([config, change])} on ${print(tree)}`;
 
-      const expected = attempt(() => reference(tree, isChange));
+      const expected = attempt(() => reference(tree, change));
       if (expected instanceof Rejected) expect(actual, context).toContain(expected.message);
-      else expect(actual, context).toBe(expected);
+      else {
+        expect(actual, context).toBe(expected.payload);
+        const unchanged = JSON.parse(message!.metadata.get(CHANGE_METADATA.unchanged) ?? "[]");
+        expect(unchanged, context).toEqual(expected.unchanged ?? []);
+      }
       counts[error ? "rejected" : "written"]++;
     }
   }
   return counts;
 }
 
-function attempt(compute: () => string): string | Rejected {
+function attempt(compute: () => Result): Result | Rejected {
   try {
     return compute();
   } catch (error) {
@@ -123,9 +141,7 @@ describe("on random documents", () => {
     const total = { written: 0, rejected: 0 };
     for (let round = 0; round < CONFIGURATIONS; round++) {
       const options = randomOptions(random);
-      const counts = await compare(random, "edit", configOf(options), (tree, isChange) =>
-        editByReference(tree, options, isChange),
-      );
+      const counts = await compare(random, "edit", configOf(options), (tree, change) => editByReference(tree, options, change), randomChange);
       total.written += counts.written;
       total.rejected += counts.rejected;
     }
@@ -138,7 +154,7 @@ describe("on random documents", () => {
     const random = randomFrom(2);
     let written = 0;
     for (let round = 0; round < CONFIGURATIONS / 4; round++)
-      written += (await compare(random, "flatten", {}, flattenByReference)).written;
+      written += (await compare(random, "flatten", {}, flattenByReference, () => ({ operation: "insert" }))).written;
 
     expect(written).toBeGreaterThan(1500);
   });

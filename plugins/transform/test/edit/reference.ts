@@ -41,11 +41,36 @@ const childOf = (tree: Tree | undefined, step: string | number): Child | undefin
   return isObject(tree) ? tree.children.find(({ name }) => name === step) : undefined;
 };
 
-export function editByReference(received: Tree, options: Options, isChange: boolean): string {
+/** What a change event says about its row. A delete has the key `{"id":1}`, which no option names. */
+export type Change =
+  | { readonly operation: "insert" | "delete" }
+  | { readonly operation: "update"; readonly unchanged: readonly string[] };
+
+export interface Result {
+  readonly payload: string;
+  /** The fields that an update still omits. */
+  readonly unchanged?: readonly string[];
+}
+
+export const DELETED_KEY = '{"id":1}';
+
+export function editByReference(received: Tree, options: Options, change: Change | undefined): Result {
+  if (change?.operation === "update") return editUpdate(received, options, change.unchanged);
+  if (change?.operation === "delete") return { payload: editDelete(received, options) };
+  return { payload: editRow(received, options, change !== undefined) };
+}
+
+/** @param skipped The entries of `set` that depend on a value which an update omits. */
+function editRow(received: Tree, options: Options, isChange: boolean, skipped: Options["set"] = []): string {
   if (repeatsKey(received)) throw new Rejected("duplicate key");
 
   const tree = options.rename.size > 0 ? rename(received, options.rename) : structuredClone(received);
-  setFields(tree, options.set);
+  setFields(
+    tree,
+    options.set.filter((entry) => !skipped.includes(entry)),
+  );
+  if (isObject(tree))
+    tree.children = tree.children.filter(({ name }) => !skipped.some(([path]) => path.length === 1 && path[0] === name));
 
   const times = options.epoch.flatMap((path) =>
     find(tree, path).map(([, child]) => [child, toInstant(child.value)] as const),
@@ -56,7 +81,51 @@ export function editByReference(received: Tree, options: Options, isChange: bool
   return print(options.keep.length > 0 ? select(compact(tree), options.keep, isChange)! : tree);
 }
 
-export function flattenByReference(tree: Tree): string {
+/** A copy of an omitted value is omitted too. A field that would be only partly known rejects the update. */
+function editUpdate(received: Tree, options: Options, unchanged: readonly string[]): Result {
+  const { set, remove, keep } = options;
+  const hasValue = (row: Tree, name: string | number) => !isNull(childOf(row, name)?.value ?? NULL);
+  const omitted: Path = unchanged
+    .filter((name) => !hasValue(compact(received), name))
+    .map((name) => options.rename.get(name) ?? name);
+
+  if (options.rename.size > 0 && repeatsKey(received)) throw new Rejected("duplicate key");
+  const row = options.rename.size > 0 ? rename(received, options.rename) : compact(received);
+  const skipped = set.filter(
+    ([path, source]) =>
+      (typeof source !== "number" && omitted.includes(source.copy)) || (path.length > 1 && omitted.includes(path[0]!)),
+  );
+  for (const [path, source] of skipped) {
+    const readsKnownValue = typeof source !== "number" && !omitted.includes(source.copy);
+    const hasSibling = set.some((other) => other[0][0] === path[0] && !skipped.includes(other));
+    if (readsKnownValue || hasSibling || (path.length > 1 && hasValue(row, path[0]!)))
+      throw new Rejected("needs a value that the update omits");
+  }
+
+  const names = [...omitted.filter((name) => !set.some(([path]) => path[0] === name)), ...skipped.map(([path]) => path[0])];
+  const isWritten = (name: unknown) =>
+    !remove.some((path) => path.length === 1 && path[0] === name) &&
+    (keep.length === 0 || keep.some((path) => path[0] === name));
+  return {
+    payload: editRow(received, options, true, skipped),
+    unchanged: [...new Set(names)].filter(isWritten).map(String),
+  };
+}
+
+/** A delete must reach the sink, so its key replaces a row that cannot be edited. `keep` drops the key's column. */
+function editDelete(received: Tree, options: Options): string {
+  const losesKey = options.keep.length > 0;
+  if (losesKey && options.mask.length > 0) throw new Rejected("which is in the key");
+
+  try {
+    return editRow(received, options, true);
+  } catch (error) {
+    if (!(error instanceof Rejected)) throw error;
+    return losesKey ? JSON.stringify({ _mqb_key: digest(scalar(DELETED_KEY)) }) : DELETED_KEY;
+  }
+}
+
+export function flattenByReference(tree: Tree): Result {
   if (!isObject(tree)) throw new Rejected("it requires a JSON object");
 
   const fieldsOf = (value: Tree, name: string): Child[] =>
@@ -69,7 +138,7 @@ export function flattenByReference(tree: Tree): string {
     children.flatMap(({ name, value }) => fieldsOf(value, name!)),
   );
   if (repeatsKey(flat)) throw new Rejected("two fields become");
-  return print(flat);
+  return { payload: print(flat) };
 }
 
 function rename(tree: Tree, renames: Options["rename"]): Tree {
