@@ -17,6 +17,9 @@ export const FIRST = 7;
 export const NEXT = 8;
 export const RECORD_SIZE = 9;
 
+/** The factor of the hash in `KEY_HASH`. */
+export const FNV_PRIME = 16777619;
+
 // The low bits of the flags are a `FieldKind`.
 export const KIND_MASK = 7;
 /** `writeJson` might write the value differently: it has whitespace, a duplicate key or an optional escape. */

@@ -29,6 +29,7 @@ import {
   END,
   FIRST,
   FLAGS,
+  FNV_PRIME,
   HAS_DUPLICATES,
   IRREGULAR,
   KEY_ENCODED,
@@ -66,7 +67,6 @@ const MAX_LISTED_MEMBERS = 32;
 const INITIAL_SLOTS = 256 * RECORD_SIZE;
 /** A larger table is not kept for the next document. */
 const MAX_KEPT_SLOTS = 1024 * INITIAL_SLOTS;
-const FNV_PRIME = 16777619;
 /** Random, so that a sender cannot choose keys that collide. */
 const HASH_SEED = (Math.random() * 2 ** 31) | 0;
 const LITERALS: Record<number, string> = { [FieldKind.true]: "true", [FieldKind.false]: "false" };

@@ -46,6 +46,7 @@ export const split = defineMiddleware<Settings>({
   },
   schema: splitSchema,
   readOnly: true,
+  unsafeBufferReuse: true,
   ...batchStage((settings: Settings, context) => new SplitStage(settings, context)),
   effects: ({ rows_only: rowsOnly }) => ({
     changeHazard: rowsOnly

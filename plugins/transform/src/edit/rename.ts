@@ -70,6 +70,27 @@ export class Renamer {
         throw rejected("edit", `cannot rename "${from}": the field "${to}" exists; rename that one too`);
     }
 
+    if (index.isCompact(ROOT_NODE)) this.replaceKeys(out);
+    else this.writeCompacted(out);
+  }
+
+  /** Copies what is between the renamed keys, in as few pieces as possible. */
+  private replaceKeys(out: ByteSink): void {
+    const { index } = this;
+    let copied = index.start(ROOT_NODE);
+    for (let member = index.first(ROOT_NODE); member !== NO_NODE; member = index.next(member)) {
+      const newKey = this.newKeys.get(index.key(member));
+      if (!newKey) continue;
+
+      out.copy(index.bytes, copied, index.keyStart(member));
+      out.constant(newKey);
+      copied = index.start(member);
+    }
+    out.copy(index.bytes, copied, index.end(ROOT_NODE));
+  }
+
+  private writeCompacted(out: ByteSink): void {
+    const { index } = this;
     const first = index.first(ROOT_NODE);
     out.byte(OPEN_OBJECT);
     for (let member = first; member !== NO_NODE; member = index.next(member)) {

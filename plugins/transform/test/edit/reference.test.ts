@@ -6,7 +6,16 @@ import { CollectingPublisher, fakeContext, integer, pick, type Random, randomFro
 import { describe, expect, it } from "vitest";
 import plugin from "../../src/index.ts";
 import { never } from "../support.ts";
-import { type Change, DELETED_KEY, editByReference, flattenByReference, type Options, type Path, Rejected, type Result } from "./reference.ts";
+import {
+  type Change,
+  DELETED_KEY,
+  editByReference,
+  flattenByReference,
+  type Options,
+  type Path,
+  Rejected,
+  type Result,
+} from "./reference.ts";
 import { NAMES, print, randomDocument, type Tree } from "./trees.ts";
 
 const CONFIGURATIONS = 400;
@@ -141,7 +150,13 @@ describe("on random documents", () => {
     const total = { written: 0, rejected: 0 };
     for (let round = 0; round < CONFIGURATIONS; round++) {
       const options = randomOptions(random);
-      const counts = await compare(random, "edit", configOf(options), (tree, change) => editByReference(tree, options, change), randomChange);
+      const counts = await compare(
+        random,
+        "edit",
+        configOf(options),
+        (tree, change) => editByReference(tree, options, change),
+        randomChange,
+      );
       total.written += counts.written;
       total.rejected += counts.rejected;
     }

@@ -70,7 +70,9 @@ function editRow(received: Tree, options: Options, isChange: boolean, skipped: O
     options.set.filter((entry) => !skipped.includes(entry)),
   );
   if (isObject(tree))
-    tree.children = tree.children.filter(({ name }) => !skipped.some(([path]) => path.length === 1 && path[0] === name));
+    tree.children = tree.children.filter(
+      ({ name }) => !skipped.some(([path]) => path.length === 1 && path[0] === name),
+    );
 
   const times = options.epoch.flatMap((path) =>
     find(tree, path).map(([, child]) => [child, toInstant(child.value)] as const),
@@ -102,7 +104,10 @@ function editUpdate(received: Tree, options: Options, unchanged: readonly string
       throw new Rejected("needs a value that the update omits");
   }
 
-  const names = [...omitted.filter((name) => !set.some(([path]) => path[0] === name)), ...skipped.map(([path]) => path[0])];
+  const names = [
+    ...omitted.filter((name) => !set.some(([path]) => path[0] === name)),
+    ...skipped.map(([path]) => path[0]),
+  ];
   const isWritten = (name: unknown) =>
     !remove.some((path) => path.length === 1 && path[0] === name) &&
     (keep.length === 0 || keep.some((path) => path[0] === name));
