@@ -48,7 +48,8 @@ class RollingSink {
 function rolling(consumer: FakeConsumer, options: HarnessOptions<FakeConsumer, FakePublisher> = {}) {
   const sink = new RollingSink();
   const input = { redelivery: "durable", ...options.input } as const;
-  return { sink, ...harness({ consumer, ...options, input, publisher: sink.open, output: { defersAcks: true } }) };
+  const output = { defersAcks: true, ...options.output };
+  return { sink, ...harness({ consumer, ...options, input, publisher: sink.open, output }) };
 }
 
 const singles = (count: number): string[][] => Array.from({ length: count }, (_, n) => [String(n)]);
@@ -133,6 +134,32 @@ describe("a sink that defers acks", () => {
     const h = rolling(consumer, { route, input: { bounded: true } });
     await runToEnd(h);
     expect([h.sink.files.length, acks]).toEqual([files, 20]);
+  });
+
+  it.each([
+    ["lets the source forget a batch that only awaits a sync", "briefly", false, 3],
+    ["keeps a batch that awaits the end of a file", true, false, 0],
+    ["keeps a log's batch, to skip its messages after a nack", "briefly", true, 0],
+  ] as const)("%s", async (_, defersAcks, stableIds, expected) => {
+    let [detached, acks] = [0, 0];
+    const ack = async (): Promise<void> => void (acks += 1);
+    const step: Step = () => ({
+      batch: batchOf([new Message("x")]),
+      commit: ack,
+      unsafeDetach() {
+        detached += 1;
+        return ack;
+      },
+    });
+    const input = { positions: "replayable", stableIds } as const;
+    const h = rolling(new FakeConsumer([step, step, step]), { input, output: { defersAcks } });
+    await h.route.start();
+    await until(() => h.sink.buffered === 3);
+    await settled();
+    expect([detached, acks]).toEqual([expected, 0]);
+
+    h.sink.complete();
+    await until(() => acks === 3);
   });
 
   it("does not bypass the commit of a middleware that copies its deliveries", async () => {

@@ -239,9 +239,10 @@ export class Committer {
     const retained = Math.max(sourceBytes, retainedBytes(delivery.batch));
     const isMemoryShort = inFlight.bytes + retained > plan.options.maxInFlightBytes * DETACH_SHARE;
     // A file has the bytes already. Buffers that are kept until its sync cannot be reused, and outlive the quick collections.
-    const awaitsSync = gate?.isBrief && !result?.hadFailures;
-    const detachedCommit =
-      (isMemoryShort || awaitsSync) && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
+    // Unless they are reused, that gains too little to give up what `rememberSettled` needs.
+    const isBrief = gate?.isBrief && !result?.hadFailures;
+    const detaches = isMemoryShort || (isBrief && (policy.recyclesBuffers || !policy.remembersSettled));
+    const detachedCommit = detaches && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
     if (detachedCommit) pending.delivery = { commit: detachedCommit };
 
     const bytes = HELD_BATCH_BYTES + (detachedCommit ? 0 : retained);
@@ -251,7 +252,7 @@ export class Committer {
     // Ask the sink to store its messages now if a stop, a redelivery or a requester is waiting for this commit.
     const hasReplies = result !== undefined && result.delivered > result.accepted;
     if (phase.isEnding || result?.nacked || hasReplies || injector?.isInjected(delivery.batch)) gate?.demand();
-    if (detachedCommit && awaitsSync && policy.recyclesBuffers) delivery.unsafeRecycle?.();
+    if (detachedCommit && isBrief && policy.recyclesBuffers) delivery.unsafeRecycle?.();
   }
 
   /** Resolves with `false`, and ends the connection, if the sink has lost the messages. */
