@@ -15,6 +15,7 @@ import { binaryRows, copiesAsInserts, copyIn } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
 import { numbered, raw, statementName } from "../client/query.ts";
 import {
+  type Conversion,
   checked,
   columnEncoder,
   conversionOf,
@@ -98,14 +99,17 @@ export async function prepareTemplate(
 }
 
 /**
- * @param defaults Those of the plan's optional columns. If the plan has none but `defaults` is not empty, the flags cover
- * every column, and a default also replaces a stored value.
+ * Prepares the insert or upsert of rows by their columns. If it `takesFlags`, each row starts with one bit for each optional
+ * column, which is set if the row lacks the value. A new row then gets the column's default, and a stored row keeps its value.
+ *
+ * A plan without optional columns can have `defaults` too, for rows that replace the stored ones. Each column then has a bit.
  */
 export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaults = new Map()): PreparedInsert {
   const { table, columns, key, copy, skipsDuplicates, optional } = plan;
   const updatesRows = key.length > 0 && !skipsDuplicates;
+  const keepsStoredValues = optional !== undefined && updatesRows;
   // In a new row, an absent column without a default is just NULL.
-  const takesFlags = defaults.size > 0 || (optional !== undefined && updatesRows);
+  const takesFlags = defaults.size > 0 || keepsStoredValues;
   const names = columns.map((column) => column.name);
   const parameters = takesFlags ? ["", ...names] : names;
   const types = [...(takesFlags ? [FLAGS] : []), ...columns.map(typeOf)];
@@ -115,23 +119,28 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaul
 
   const into = `INSERT INTO ${table} AS ${STORED} (${list(names)}) OVERRIDING SYSTEM VALUE SELECT`;
   const tail = conflictClause(plan);
-  const sql = `${into} ${selection(plan, types, defaults, optional !== undefined && updatesRows)}${tail}`;
+  const sql = `${into} ${selection(plan, types, defaults, keepsStoredValues)}${tail}`;
   const write = writerOf(pool, updatesRows);
   const isNamed = optional ? claimName(pool, sql) : !takesFlags;
   const statement = arrayStatement(write, sql, values, parameters, skipsDuplicates, isNamed);
   if (skipsDuplicates) return { ...textInsert(statement), takesFlags };
 
   const insert = explainIdentityConflict({ ...textInsert(statement), takesFlags }, columns, key);
-  if (optional || takesFlags) return insert;
-  // The server parses arrays of scalars faster than records.
-  if (types.every(isElement) && !values.conversions.includes("encoded")) return insert;
-  // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
-  if (types.some(({ base }) => /\.(?:bytea$|reg)/.test(base))) return insert;
+  if (optional || takesFlags || !prefersRecords(types, values.conversions)) return insert;
+
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
   const name = statementName(whole);
   const runRecords = (json: Buffer, signal: AbortSignal) =>
     write(async (client) => void (await raw(client, whole, [json], name)), signal);
   return { ...insert, bulk: () => new RecordRows(statement, runRecords) };
+}
+
+/** Whether rows are better sent as JSON records than as one array for each column. */
+function prefersRecords(types: readonly PgType[], conversions: readonly Conversion[]): boolean {
+  // The server parses arrays of scalars faster than records.
+  if (types.every(isElement) && !conversions.includes("encoded")) return false;
+  // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
+  return !types.some(({ base }) => /\.(?:bytea$|reg)/.test(base));
 }
 
 /** Returns what follows SELECT. `types` has those of the columns, after that of the flags if the statement takes them. */
