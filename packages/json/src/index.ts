@@ -3,6 +3,22 @@
  * without building a tree.
  */
 
+export {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  MAX_ASCII,
+  MINUS,
+  NINE,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  POINT,
+  QUOTE,
+  SPACE,
+  ZERO,
+} from "./ascii.ts";
 export { type BatchFields, type BatchFieldsOptions, compileBatchFields } from "./batch-fields.ts";
 export { collectBytes, encodeKey, writeChildren, writeCompact, writeKey, writeString } from "./compact.ts";
 export { Decimal, powerOfTen } from "./decimal.ts";

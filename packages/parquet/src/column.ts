@@ -1,4 +1,4 @@
-import { FieldKind, type JsonIndex, writeCompact } from "@mqb/json";
+import { BACKSLASH, FieldKind, type JsonIndex, writeCompact } from "@mqb/json";
 import { readFloat } from "@mqb/sdk/tables";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { ScalarType } from "./field-type.ts";
@@ -9,7 +9,6 @@ import { readPlain } from "./nodes.ts";
 /** The length that precedes each value of variable width. */
 export const LENGTH_BYTES = 4;
 
-const BACKSLASH = 0x5c;
 const WIDTHS: Readonly<Record<string, number>> = { BOOLEAN: 1, INT32: 4, FLOAT: 4, INT64: 8, DOUBLE: 8 };
 
 /** Where a field is in the schema. */

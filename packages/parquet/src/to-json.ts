@@ -1,4 +1,5 @@
 /** Assembles rows as JSON from the levels and values of their columns, without building objects. */
+import { COLON, COMMA, QUOTE } from "@mqb/json";
 import { isMqbError } from "@mqb/sdk";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import type { SchemaTree } from "hyparquet";
@@ -27,10 +28,6 @@ interface Member {
   readonly prefixEnd: number;
   readonly write: FieldWriter;
 }
-
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const COLON = 0x3a;
 
 /** Writes the rows of a schema from the cursors of its columns. */
 export class RowWriter {

@@ -1,9 +1,13 @@
 import {
+  CLOSE_OBJECT,
   collectBytes,
+  COLON,
+  COMMA,
   FieldKind,
   isLimitError,
   JsonIndex,
   NO_NODE,
+  OPEN_OBJECT,
   ROOT_NODE,
   writeCompact,
   writeJson,
@@ -26,8 +30,6 @@ import { NEEDS_JSON } from "./config.ts";
 import { rejected } from "./errors.ts";
 import { fieldsOf, omittedFields } from "./omitted.ts";
 import { describeCopies } from "./renames.ts";
-
-const [COMMA, COLON, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x3a, 0x7b, 0x7d];
 
 const flattenSchema = z
   .strictObject({

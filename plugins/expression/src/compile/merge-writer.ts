@@ -1,5 +1,15 @@
 /** Writes `merge([…])` and `mergeDeep([…])` member by member, so that the objects of the payload are copied and not built. */
-import { encodeKey, FieldKind, JsonIndex, NO_NODE, ROOT_NODE, writeKey } from "@mqb/json";
+import {
+  CLOSE_OBJECT,
+  COMMA,
+  encodeKey,
+  FieldKind,
+  JsonIndex,
+  NO_NODE,
+  OPEN_OBJECT,
+  ROOT_NODE,
+  writeKey,
+} from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import { combineDeep } from "../functions/collections.ts";
 import type { MessageSource } from "../message-source.ts";
@@ -7,10 +17,6 @@ import { fromJson, isObject, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
 import { writeIndexed, writeValue } from "./output.ts";
 import type { LiteralMember, Writer } from "./writer.ts";
-
-const COMMA = 0x2c;
-const OPEN = 0x7b;
-const CLOSE = 0x7d;
 
 /** One of the objects that are merged. A member is a number, or `NO_NODE` if there is none. Null has no members. */
 export interface Operand {
@@ -64,7 +70,7 @@ export function mergeWriter(operands: readonly Operand[], isDeep: boolean, call:
     for (const operand of operands) if (!operand.select(frame, source)) return writeValue(call(frame), into);
 
     frame.step(operands.length);
-    into.byte(OPEN);
+    into.byte(OPEN_OBJECT);
     const start = into.length;
     for (let position = 0; position < operands.length; position++) {
       const operand = operands[position]!;
@@ -77,7 +83,7 @@ export function mergeWriter(operands: readonly Operand[], isDeep: boolean, call:
         writeMerged(position, member, frame, source, into);
       }
     }
-    into.byte(CLOSE);
+    into.byte(CLOSE_OBJECT);
   };
 }
 

@@ -1,14 +1,10 @@
 /** Writes values, and parts of the payload whose values are never built, as `toJson` does. */
-import { FieldKind, type JsonIndex, NO_NODE, writeChildren } from "@mqb/json";
+import { FieldKind, type JsonIndex, MINUS, NINE, NO_NODE, POINT, writeChildren, ZERO } from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import { readNumberText } from "../number/text.ts";
 import { fromJson, toJson, type Value } from "../value.ts";
 
 const MAX_EXACT_LENGTH = 15;
-const MINUS = 0x2d;
-const POINT = 0x2e;
-const ZERO = 0x30;
-const NINE = 0x39;
 
 export function writeValue(value: Value, into: ByteSink): void {
   if (typeof value === "number") into.ascii(String(value));

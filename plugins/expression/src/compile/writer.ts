@@ -1,4 +1,14 @@
-import { FieldKind, JsonIndex, ROOT_NODE } from "@mqb/json";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COMMA,
+  FieldKind,
+  JsonIndex,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  ROOT_NODE,
+} from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import type { MessageSource } from "../message-source.ts";
 import type { Code, Frame } from "./frame.ts";
@@ -16,13 +26,6 @@ export interface LiteralMember {
   readonly code: Code;
   readonly writer: Writer;
 }
-
-const COMMA = 0x2c;
-const OPEN_LIST = 0x5b;
-const BACKSLASH = 0x5c;
-const CLOSE_LIST = 0x5d;
-const OPEN = 0x7b;
-const CLOSE = 0x7d;
 
 /** All writers share it, because no other one runs while a part of the payload is copied. */
 const index = new JsonIndex();
@@ -69,24 +72,24 @@ export function objectWriter(members: readonly LiteralMember[]): Writer {
     value: writer,
   }));
   return (frame, source, into) => {
-    into.byte(OPEN);
+    into.byte(OPEN_OBJECT);
     for (let i = 0; i < parts.length; i++) {
       const { label, value } = parts[i]!;
       into.constant(label);
       value(frame, source, into);
     }
-    into.byte(CLOSE);
+    into.byte(CLOSE_OBJECT);
   };
 }
 
 export function listWriter(items: readonly Writer[]): Writer {
   return (frame, source, into) => {
-    into.byte(OPEN_LIST);
+    into.byte(OPEN_ARRAY);
     for (let i = 0; i < items.length; i++) {
       if (i > 0) into.byte(COMMA);
       items[i]!(frame, source, into);
     }
-    into.byte(CLOSE_LIST);
+    into.byte(CLOSE_ARRAY);
   };
 }
 

@@ -1,10 +1,16 @@
 /** Records, arrays and maps. */
 import {
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
   encodeKey,
   FieldKind,
   JsonIndex,
   type JsonValue,
   NO_NODE,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
   ROOT_NODE,
   VALUES_PER_CONTAINER,
   writeJson,
@@ -14,13 +20,6 @@ import { writeInteger } from "./avro-binary.ts";
 import type { Decoding } from "./avro-decoding.ts";
 import { writeText } from "./avro-scalars.ts";
 import { type AvroType, type Document, encodeAs, Mismatch, mismatchAt, valuesOf } from "./avro-type.ts";
-
-const COMMA = 0x2c;
-const COLON = 0x3a;
-const OPEN_ARRAY = 0x5b;
-const CLOSE_ARRAY = 0x5d;
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
 
 interface Field {
   readonly name: string;

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { ValueCounter } from "@mqb/json";
+import { BACKSLASH, MAX_ASCII, QUOTE, SPACE, ValueCounter } from "@mqb/json";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { AvroReader } from "./avro-binary.ts";
 
@@ -7,10 +7,6 @@ import { AvroReader } from "./avro-binary.ts";
 const MAX_EMPTY_ITEMS = 100_000;
 const TOO_MANY_ITEMS = `an array or map has more items than the message can hold; the limit for empty items is ${MAX_EMPTY_ITEMS}`;
 
-const SPACE = 0x20;
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
-const MAX_ASCII = 0x7f;
 /** The JSON of each character up to the backslash. */
 const ESCAPES = Array.from({ length: BACKSLASH + 1 }, (_, code) =>
   JSON.stringify(String.fromCharCode(code)).slice(1, -1),

@@ -1,13 +1,11 @@
 /** The types that contain no others. */
-import { FieldKind, type JsonIndex, type JsonNumber, type JsonObject, plainNumber } from "@mqb/json";
+import { BACKSLASH, FieldKind, type JsonIndex, type JsonNumber, type JsonObject, plainNumber } from "@mqb/json";
 import { describeError } from "@mqb/sdk";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { writeInteger } from "./avro-binary.ts";
 import { bytes, type Conversion, decimal, floating, integer, temporal, UUID } from "./avro-conversions.ts";
 import type { Decoding } from "./avro-decoding.ts";
 import type { AvroType, Document } from "./avro-type.ts";
-
-const BACKSLASH = 0x5c;
 
 /** Returns a primitive or fixed type. An unknown or invalid logical type is ignored, as Avro requires. */
 export function scalarType(type: string, attributes: JsonObject): AvroType | undefined {

@@ -1,11 +1,8 @@
-import { encodeKey, FieldKind, NO_NODE } from "@mqb/json";
+import { CLOSE_OBJECT, encodeKey, FieldKind, NO_NODE, OPEN_OBJECT } from "@mqb/json";
 import type { GrowingBuffer } from "@mqb/sdk/unstable";
 import { writeInteger } from "./avro-binary.ts";
 import type { Decoding } from "./avro-decoding.ts";
 import { type AvroType, type Document, encodeAs, type JsonKind, Mismatch, valuesOf } from "./avro-type.ts";
-
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
 
 /** The kind of a JSON value that is no number, by its first byte. */
 const KINDS: ReadonlyMap<number | undefined, JsonKind> = new Map([

@@ -1,5 +1,18 @@
 /** Implements `keep` of `edit`. */
-import { encodeKey, FieldKind, type JsonIndex, type JsonPath, NO_NODE, ROOT_NODE, writeCompact } from "@mqb/json";
+import {
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COMMA,
+  encodeKey,
+  FieldKind,
+  type JsonIndex,
+  type JsonPath,
+  NO_NODE,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  ROOT_NODE,
+  writeCompact,
+} from "@mqb/json";
 import type { ByteSink } from "@mqb/sdk/unstable";
 import { errors, invalidConfig, rejected } from "../errors.ts";
 import { exactPath } from "./field-patterns.ts";
@@ -8,7 +21,6 @@ import type { EditSettings } from "./options.ts";
 /** The members to keep, in the order of the option, or `undefined` for the whole value. It applies to each item of an array. */
 type Selection = ReadonlyMap<string, { readonly key: Buffer; readonly inner: Selection }> | undefined;
 
-const [COMMA, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x5b, 0x5d, 0x7b, 0x7d];
 const MAX_LISTED = 100;
 
 /** Selects fields from the current document of an index. */

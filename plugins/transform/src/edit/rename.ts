@@ -1,13 +1,23 @@
 /** Implements `wrap` and `rename` of `edit`. */
 import { isUtf8 } from "node:buffer";
-import { encodeKey, FieldKind, JsonIndex, NO_NODE, ROOT_NODE, writeCompact, writeKey, writeString } from "@mqb/json";
+import {
+  CLOSE_OBJECT,
+  COMMA,
+  encodeKey,
+  FieldKind,
+  JsonIndex,
+  NO_NODE,
+  OPEN_OBJECT,
+  ROOT_NODE,
+  writeCompact,
+  writeKey,
+  writeString,
+} from "@mqb/json";
 import { asBuffer, type MessageBatch, type StageResult } from "@mqb/sdk";
 import { BatchEditor, type ByteSink } from "@mqb/sdk/unstable";
 import { invalidConfig, rejected } from "../errors.ts";
 import { readDocument } from "./document.ts";
 import type { EditSettings } from "./options.ts";
-
-const [COMMA, OPEN_OBJECT, CLOSE_OBJECT] = [0x2c, 0x7b, 0x7d];
 
 export function renamedField({ rename }: EditSettings, name: string): string {
   return Object.hasOwn(rename, name) ? rename[name]! : name;

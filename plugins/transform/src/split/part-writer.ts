@@ -1,4 +1,5 @@
 import {
+  CLOSE_ARRAY,
   compileFields,
   depthError,
   type FieldFinder,
@@ -6,6 +7,8 @@ import {
   isJsonArray,
   isJsonObject,
   type JsonPath,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
   parsePath,
   peekJson,
 } from "@mqb/json";
@@ -23,7 +26,6 @@ export interface SplitOptions {
 /** Limits the copies that `keep_parent` creates of one payload. */
 export const MAX_EXPANDED_BYTES: number = 256 * 1024 * 1024;
 const NULL = Buffer.from("null");
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT] = [0x5b, 0x5d, 0x7b];
 /** Scratch memory for `scanJsonValue`, which keeps nothing in it between calls. */
 const scanStack = new Uint8Array(MAX_JSON_DEPTH);
 

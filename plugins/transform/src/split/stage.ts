@@ -1,3 +1,4 @@
+import { OPEN_OBJECT } from "@mqb/json";
 import { Pieces } from "@mqb/kernel";
 import {
   asBuffer,
@@ -13,7 +14,7 @@ import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import { asError, BatchBuilder, BufferPool, ChangeStep, PartIdentity, type Slab } from "@mqb/sdk/unstable";
 import { MAX_EXPANDED_BYTES, PartWriter, type SplitOptions, SplitPlan } from "./part-writer.ts";
 
-const [LINE_FEED, OPEN_OBJECT] = [0x0a, 0x7b];
+const LINE_FEED = 0x0a;
 const NO_BYTES = Buffer.alloc(0);
 
 /** Turns a batch into one of its parts, with a shared buffer. */
