@@ -144,11 +144,11 @@ export function stepTables({ steps, shapes }, { digests = false } = {}) {
   const digestCell = (costs) => (digests ? [...new Set(costs.map(({ digest }) => digest))].join(" ") : "");
 
   const tables = [...Map.groupBy(steps, ({ size }) => size)].map(([size, results]) => {
-    const rows = results.map(({ title, plainLoop, costs, target, mebibytes: limit }) => [
+    const rows = results.map(({ title, costs, target, mebibytes: limit }) => [
       title,
       microseconds((costs.command ?? costs.library).cpu),
-      microseconds(plainLoop),
-      ...[costs.command, costs.library].map((cost) => (cost ? against(target, cost.cpu / plainLoop, fixed) : "")),
+      microseconds((costs.command ?? costs.library).base.cpu),
+      ...[costs.command, costs.library].map((cost) => (cost ? against(target, cost.ratio, fixed) : "")),
       `${target ?? ""}`,
       peakCell(Object.values(costs), limit),
       digestCell(Object.values(costs)),
@@ -157,14 +157,14 @@ export function stepTables({ steps, shapes }, { digests = false } = {}) {
     return table([`On ${size} events`, ...figures], rows);
   });
 
-  const shapeRows = shapes.map(({ title, base, shape, limit, mebibytes: memoryLimit }) => [
+  const shapeRows = shapes.map(({ title, cost, limit, mebibytes: memoryLimit }) => [
     title,
-    `${microseconds(shape.cpu)} ÷ ${microseconds(base.cpu)}`,
-    against(limit, shape.cpu / base.cpu, fixed),
-    fixed(shape.wall / base.wall),
+    `${microseconds(cost.cpu)} ÷ ${microseconds(cost.base.cpu)}`,
+    against(limit, cost.ratio, fixed),
+    fixed(cost.wall / cost.base.wall),
     `${limit}`,
-    peakCell([shape, base], memoryLimit),
-    digestCell([shape, base]),
+    peakCell([cost, cost.base], memoryLimit),
+    digestCell([cost, cost.base]),
   ]);
   const shapeHeader = ["Shape of the rows", "CPU µs", "CPU ratio", "Wall ratio", "Target", "Peak MiB", "Digest"];
   if (shapeRows.length > 0) tables.push(table(shapeHeader, shapeRows));

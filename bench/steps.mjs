@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseFlags } from "./compare.mjs";
 import { CLI, here, scratchFolder } from "./paths.mjs";
-import { describeRun } from "./process.mjs";
+import { describeRun, medianBy } from "./process.mjs";
 import { replaceStepsSection, stepTables } from "./report.mjs";
 import { shapeCases, stepCases } from "./steps/cases.mjs";
 import { compactEvents } from "./steps/inputs.mjs";
@@ -27,7 +27,7 @@ const scaled = (count) => Math.max(MIN_MESSAGES, Math.round(count * Number(flags
 
 const scratch = scratchFolder();
 const root = resolve(flags.root ?? here(".."));
-const runner = new Runner({ root, cli: flags.root ? join(root, "mqb") : CLI, scratch, runs: flags.runs });
+const runner = new Runner({ root, cli: flags.root ? join(root, "mqb") : CLI, scratch });
 const services = { registry: await startRegistry(), users: createUsers(join(scratch, "users.db")) };
 const results = { ...describeRun(), runs: flags.runs, steps: [], shapes: [], failed: [] };
 
@@ -37,7 +37,6 @@ for (const size of sizes) {
   }
 }
 
-const shapeCosts = new Map();
 for (const job of flags.size ? [] : shapeCases()) await attempt(job, () => measureShape(job));
 
 if (flags.write)
@@ -72,22 +71,39 @@ async function measureStep(job, size) {
 
   // The plain loop cannot read a log, so it gets the events of that size.
   const json = input.name.endsWith(".jsonl") ? input : compactEvents(size);
-  const plainLoop = await runner.plainLoop(json, scaled(MESSAGES[size]));
-
-  const costs = {};
-  for (const via of vias) costs[via] = await runner.cost(job, input, scaled(MESSAGES[size] * share), via);
-  results.steps.push({ title, size, plainLoop, costs, target: target?.[size], mebibytes });
+  const costs = await relativeCosts(
+    () => runner.plainLoop(json, scaled(MESSAGES[size])),
+    (via) => runner.cost(job, input, scaled(MESSAGES[size] * share), via),
+    vias,
+  );
+  results.steps.push({ title, size, costs, target: target?.[size], mebibytes });
 }
 
 async function measureShape(job) {
-  const { title, limit, mebibytes, base, shape, ...route } = job;
+  const { title, limit, mebibytes, base, shape } = job;
+  const [via] = vias;
+  const cost = ({ input, count }) => runner.cost(job, input, scaled(count), via);
 
-  // The wide rows of one case are the narrow rows of the next.
-  async function cost({ input, count }) {
-    const key = JSON.stringify([route, input.name, count]);
-    if (!shapeCosts.has(key)) shapeCosts.set(key, await runner.cost(job, input, scaled(count), vias[0]));
-    return shapeCosts.get(key);
+  const costs = await relativeCosts(
+    () => cost(base),
+    () => cost(shape),
+    [via],
+  );
+  results.shapes.push({ title, cost: costs[via], limit, mebibytes });
+}
+
+/**
+ * Returns, for each of `ways`, the cost with the median `ratio` to its `base`. Each run measures the base again, because the speed
+ * of a shared machine can double within seconds.
+ */
+async function relativeCosts(measureBase, measureJob, ways) {
+  const samples = Object.fromEntries(ways.map((via) => [via, []]));
+  for (let round = 0; round < flags.runs; round++) {
+    const base = await measureBase();
+    for (const via of ways) {
+      const cost = await measureJob(via);
+      samples[via].push({ ...cost, base, ratio: cost.cpu / base.cpu });
+    }
   }
-
-  results.shapes.push({ title, base: await cost(base), shape: await cost(shape), limit, mebibytes });
+  return Object.fromEntries(ways.map((via) => [via, medianBy("ratio", samples[via])]));
 }

@@ -226,7 +226,7 @@ export function shapeCases() {
   );
 
   // Every width has the same number of values, so that the narrow rows also take long enough to measure.
-  const withColumns = (columns) => ({ input: wideRows(columns), count: 2_000_000 / columns });
+  const withColumns = (columns) => ({ input: wideRows(columns), count: 6_000_000 / columns });
   const fileJobs = [
     ...bothWays("Parquet", PARQUET, { mebibytes: PARQUET_MEBIBYTES }),
     ...bothWays("CSV", CSV),

@@ -6,12 +6,10 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { here } from "../paths.mjs";
 import { withClient } from "../postgres.mjs";
-import { measure, medianBy, routeCommand } from "../process.mjs";
+import { measure, routeCommand } from "../process.mjs";
 
 const JSON_LINES = { file: "records.jsonl" };
 const CHARACTERS_PER_WRITE = 2 ** 20;
-const PLAIN_LOOP_RUNS = 3;
-const PLAIN_LOOP_INTERVAL_MS = 15_000;
 
 /** A run with this share of the messages is subtracted from the full one. */
 const SHORT_SHARE = 0.1;
@@ -26,10 +24,9 @@ const SHORT_SHARE = 0.1;
 export class Runner {
   #options;
   #folder;
-  #plainLoops = new Map();
   #readBack = new Map();
 
-  /** @param {{ root: string, cli: string, scratch: string, runs: number }} options */
+  /** @param {{ root: string, cli: string, scratch: string }} options */
   constructor(options) {
     this.#options = options;
     this.#folder = join(options.scratch, "run");
@@ -41,7 +38,7 @@ export class Runner {
    * @returns {Promise<Cost>}
    */
   cost(job, input, count, via) {
-    return costPerMessage(count, this.#options.runs, async (length) => {
+    return costPerMessage(count, async (length) => {
       const from = await this.#source(job, input, length);
       const { records, ...sample } = await (job.database
         ? this.#toTable(job, from, via)
@@ -53,19 +50,12 @@ export class Runner {
     });
   }
 
-  /** The CPU seconds that the plain loop takes for each line of `input`. It is measured repeatedly, because a shared machine's speed drifts. */
-  async plainLoop(input, count) {
-    const samples = this.#plainLoops.get(input.name) ?? [];
-    this.#plainLoops.set(input.name, samples);
-
-    while (samples.length < PLAIN_LOOP_RUNS || performance.now() - samples.at(-1).time > PLAIN_LOOP_INTERVAL_MS) {
-      const { cpu } = await costPerMessage(count, 1, (length) => {
-        const files = [this.#generate(input, length), join(this.#options.scratch, "plain.jsonl")];
-        return measure([process.execPath, here("steps/plain-loop.mjs"), ...files]);
-      });
-      samples.push({ cpu, time: performance.now() });
-    }
-    return medianBy("cpu", samples.slice(-PLAIN_LOOP_RUNS)).cpu;
+  /** @returns {Promise<Cost>} */
+  plainLoop(input, count) {
+    return costPerMessage(count, (length) => {
+      const files = [this.#generate(input, length), join(this.#options.scratch, "plain.jsonl")];
+      return measure([process.execPath, here("steps/plain-loop.mjs"), ...files]);
+    });
   }
 
   /** Returns the path of a file with the first `count` lines of `input`. */
@@ -150,17 +140,13 @@ export class Runner {
   }
 }
 
-/** Subtracts a short run from a full one, which removes the startup, and returns the median of `runs` such pairs. */
-async function costPerMessage(count, runs, run) {
+/** Subtracts a short run from a full one, which removes the startup. */
+async function costPerMessage(count, run) {
   const shortCount = Math.ceil(count * SHORT_SHARE);
-  const samples = [];
-  for (let round = 0; round < runs; round++) {
-    const short = await run(shortCount);
-    const full = await run(count);
-    const perMessage = (key) => (full[key] - short[key]) / (count - shortCount);
-    samples.push({ ...full, cpu: perMessage("cpu"), wall: perMessage("wall") });
-  }
-  return medianBy("cpu", samples);
+  const short = await run(shortCount);
+  const full = await run(count);
+  const perMessage = (key) => (full[key] - short[key]) / (count - shortCount);
+  return { ...full, cpu: perMessage("cpu"), wall: perMessage("wall") };
 }
 
 function endpoint({ options }, path, steps) {
