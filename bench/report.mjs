@@ -129,8 +129,9 @@ ${table(["Compared with", "Jobs in which mqb is faster", "Median", "Best", "Wors
 In these jobs, mqb's peak memory is between ${mebibytes(Math.min(...peaks))} and ${mebibytes(Math.max(...peaks))} MiB.`;
 }
 
-/** Prints a figure, in bold if it exceeds its limit. */
+/** Prints a figure, in bold if it exceeds its limit. One that the subtracted startup has made negative is omitted. */
 function against(limit, value, format) {
+  if (value <= 0) return "";
   return value > limit ? `**${format(value)}**` : format(value);
 }
 
@@ -140,7 +141,7 @@ function peakCell(costs, limit = MAX_STEP_MEBIBYTES) {
 
 /** The results of steps.mjs: a table for each size of event, and one for the shapes of rows. */
 export function stepTables({ steps, shapes }, { digests = false } = {}) {
-  const microseconds = (seconds) => (seconds * 1e6).toFixed(1);
+  const microseconds = (seconds) => (seconds > 0 ? (seconds * 1e6).toFixed(1) : "");
   const digestCell = (costs) => (digests ? [...new Set(costs.map(({ digest }) => digest))].join(" ") : "");
 
   const tables = [...Map.groupBy(steps, ({ size }) => size)].map(([size, results]) => {
@@ -181,9 +182,9 @@ function stepsSection(results) {
 CPU time for each message from file to file, without startup, as a multiple of a plain loop of \`JSON.parse\` and \`JSON.stringify\`. Here, lower is better.
 Large events are nested orders of about 930 bytes, and small ones have 110. The command is \`mqb run\`, and the library is \`@mqb/bridge\`.
 The last table compares the cost of a row in two shapes: with 20 optional fields or with nulls in their place, and with ten times the columns.
-A figure in bold misses its target, which for memory is ${MAX_STEP_MEBIBYTES} MiB (300 for Parquet).
+A figure in bold misses its target, which for memory is ${MAX_STEP_MEBIBYTES} MiB (300 for Parquet). An empty cell is a cost below the noise.
 
-This section is from \`node bench/steps.mjs --runs ${runs}\` on ${date}, with ${machine}.${failed.length > 0 ? ` **These cases failed: ${failed.join("; ")}.**` : ""}
+This section is from \`node bench/steps.mjs --runs ${runs}\` on ${date}, with ${machine}.${runs < 3 ? " On a shared machine, the ratio of one run can be off by a factor of two." : ""}${failed.length > 0 ? ` **These cases failed: ${failed.join("; ")}.**` : ""}
 
 ${stepTables(results)}
 
