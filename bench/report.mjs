@@ -129,7 +129,7 @@ ${table(["Compared with", "Jobs in which mqb is faster", "Median", "Best", "Wors
 In these jobs, mqb's peak memory is between ${mebibytes(Math.min(...peaks))} and ${mebibytes(Math.max(...peaks))} MiB.`;
 }
 
-/** Prints a figure, in bold if it exceeds its limit. One that the subtracted startup has made negative is omitted. */
+/** Prints a figure, in bold if it exceeds its limit. Subtracting the startup can make a small cost negative; that is omitted. */
 function against(limit, value, format) {
   if (value <= 0) return "";
   return value > limit ? `**${format(value)}**` : format(value);
@@ -182,7 +182,7 @@ function stepsSection(results) {
 CPU time for each message from file to file, without startup, as a multiple of a plain loop of \`JSON.parse\` and \`JSON.stringify\`. Here, lower is better.
 Large events are nested orders of about 930 bytes, and small ones have 110. The command is \`mqb run\`, and the library is \`@mqb/bridge\`.
 The last table compares the cost of a row in two shapes: with 20 optional fields or with nulls in their place, and with ten times the columns.
-A figure in bold misses its target, which for memory is ${MAX_STEP_MEBIBYTES} MiB (300 for Parquet). An empty cell is a cost below the noise.
+A figure in bold misses its target, which for memory is ${MAX_STEP_MEBIBYTES} MiB (300 for Parquet). A cost that was too small to measure is left empty.
 
 This section is from \`node bench/steps.mjs --runs ${runs}\` on ${date}, with ${machine}.${runs < 3 ? " On a shared machine, the ratio of one run can be off by a factor of two." : ""}${failed.length > 0 ? ` **These cases failed: ${failed.join("; ")}.**` : ""}
 

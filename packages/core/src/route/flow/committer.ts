@@ -238,8 +238,8 @@ export class Committer {
 
     const retained = Math.max(sourceBytes, retainedBytes(delivery.batch));
     const isMemoryShort = inFlight.bytes + retained > plan.options.maxInFlightBytes * DETACH_SHARE;
-    // A file has the bytes already. Buffers that are kept until its sync cannot be reused, and outlive the quick collections.
-    // Unless they are reused, that gains too little to give up what `rememberSettled` needs.
+    // Detach a batch that only awaits a file's sync, so that its buffers are reused or collected early. `rememberSettled` needs
+    // the batch, so a route that uses it detaches early only if it reuses the buffers.
     const isBrief = gate?.isBrief && !result?.hadFailures;
     const detaches = isMemoryShort || (isBrief && (policy.recyclesBuffers || !policy.remembersSettled));
     const detachedCommit = detaches && !result?.dispositions ? delivery.unsafeDetach?.() : undefined;
