@@ -23,10 +23,12 @@ import { comparisonTable, missedTargets, profileList } from "./report.mjs";
  * @property {number} [p99]
  */
 
-/** Parses the command line. `--match` selects comparisons by title, and `--profile` profiles even those that meet their target. */
+/** Parses the command line. `--match` selects comparisons by title, and `--profile` profiles even those that meet their target;
+ * `--no-profile` profiles none. */
 export function parseFlags(options = {}) {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
+    allowNegative: true,
     options: {
       runs: { type: "string", default: "3" },
       match: { type: "string", default: "" },
@@ -57,7 +59,7 @@ export async function compare({ tools, rankBy = "wall", ...comparison }, flags) 
     if (!(best.get(sample.tool)?.[rankBy] < sample[rankBy])) best.set(sample.tool, sample);
   }
   const result = { ...comparison, tools: [...best.values()] };
-  if (flags.profile || missedTargets(result).length > 0) result.profile = await profile(tools.mqb);
+  if (flags.profile ?? missedTargets(result).length > 0) result.profile = await profile(tools.mqb);
   return result;
 }
 

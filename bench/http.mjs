@@ -1,12 +1,10 @@
 // node bench/http.mjs [--requests N]: an HTTP listener that appends each request to a file and responds after the write.
 // See compare.mjs for the other options.
-import { once } from "node:events";
 import * as fs from "node:fs";
 import { createServer } from "node:http";
-import { connect } from "node:net";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { compare, parseFlags, print } from "./compare.mjs";
+import { post, untilListening } from "./http-clients.mjs";
 import { MQ_BRIDGE, scratchFolder } from "./paths.mjs";
 import { percentile, routeCommand, start } from "./process.mjs";
 
@@ -15,7 +13,6 @@ const PORT = 28552;
 const REQUESTS = 100_000;
 const CONNECTIONS = 50;
 const BODY_BYTES = 199;
-const HEAD = `POST / HTTP/1.1\r\nhost: ${HOST}:${PORT}\r\ncontent-type: application/json\r\ncontent-length: ${BODY_BYTES}\r\n\r\n`;
 const NEWLINE = Buffer.from("\n");
 
 const bodyOf = (id) => `${`{"id":${id},"note":"`.padEnd(BODY_BYTES - 2, "x")}"}`;
@@ -53,9 +50,11 @@ function listenerCommand(bridge, path, options = {}) {
 async function measureOnce(argv, path, requests) {
   const server = start(argv);
   try {
-    await untilListening(server);
+    await untilListening(server, { host: HOST, port: PORT });
+    const bodies = Array.from({ length: requests }, (_, id) => bodyOf(id));
+    const lists = [...Map.groupBy(bodies, (_, id) => id % CONNECTIONS).values()];
     const before = server.usage();
-    const times = await sendRequests(requests);
+    const times = await post({ host: HOST, port: PORT }, lists);
     const after = server.usage();
     const lines = new Set(fs.readFileSync(path, "latin1").split("\n"));
     for (let id = 0; id < requests; id++) if (!lines.has(bodyOf(id))) throw new Error(`request ${id} was not written`);
@@ -65,48 +64,6 @@ async function measureOnce(argv, path, requests) {
     await server.stop();
     fs.rmSync(path, { force: true });
   }
-}
-
-async function untilListening(server) {
-  for (;;) {
-    server.assertRunning();
-    const probe = fetch(`http://${HOST}:${PORT}/`, { method: "POST", body: "{}" });
-    if ((await probe.catch(() => undefined))?.ok) return;
-    await sleep(50);
-  }
-}
-
-/**
- * Keeps one request in flight on each connection, and returns the response times. It uses plain sockets, because an HTTP client
- * would take as much CPU time as the server.
- */
-async function sendRequests(requests) {
-  const times = [];
-  let next = 0;
-  async function runConnection() {
-    let response = "";
-    let sentAt;
-    function send() {
-      if (next === requests) return socket.destroy();
-      sentAt = performance.now();
-      socket.write(HEAD + bodyOf(next++), "latin1");
-    }
-    function receive(length, buffer) {
-      response += buffer.toString("latin1", 0, length);
-      const head = /^HTTP\/1\.1 (\d+).*?content-length: (\d+).*?\r\n\r\n/is.exec(response);
-      if (!head || response.length < head[0].length + Number(head[2])) return;
-      if (Number(head[1]) >= 300) return socket.destroy(new Error(response));
-      times.push(performance.now() - sentAt);
-      response = "";
-      send();
-    }
-    const onread = { buffer: Buffer.alloc(4096), callback: receive };
-    const socket = connect({ host: HOST, port: PORT, noDelay: true, onread }, send);
-    await once(socket, "close");
-  }
-  await Promise.all(Array.from({ length: CONNECTIONS }, runConnection));
-  if (times.length < requests) throw new Error(`${requests - times.length} requests got no response`);
-  return times;
 }
 
 /** Appends the requests of one event loop iteration with one write, and then responds to them. */

@@ -13,7 +13,7 @@ import tempfile
 import threading
 import time
 
-TIMEOUT_SECONDS = 120
+TIMEOUT_SECONDS = 300
 
 with tempfile.TemporaryFile() as output:
     began = time.perf_counter()

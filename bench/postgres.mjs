@@ -7,29 +7,43 @@ const pg = createRequire(here("../plugins/postgres/package.json"))("pg");
 const server = process.env.MQB_TEST_POSTGRES_URL ?? "postgres://mqb:test-password@127.0.0.1:25432/postgres";
 let created = 0;
 
-/** Creates a database, passes its URL to `use`, and drops it together with its replication slots. */
-export async function withDatabase(use) {
+/** Creates a database. `remove` drops it together with its replication slots. */
+function createDatabase() {
   const name = `mqb_bench_${process.pid}_${created++}`;
   psql(server, `CREATE DATABASE ${name}`);
+  // A slot stays active for a moment after its reader was killed, and would prevent the drop.
+  const backends = `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '${name}'`;
+  return {
+    url: `${new URL(`/${name}`, server).href}?sslmode=disable`,
+    remove: () => psql(server, backends, `DROP DATABASE ${name} WITH (FORCE)`),
+  };
+}
+
+/** Creates a database, and returns its `url`, a connected `client` of pg, and `remove`. */
+export async function openDatabase() {
+  const { url, remove } = createDatabase();
+  const client = await new pg.Client(url).connect();
+  return { url, client, remove: () => client.end().finally(remove) };
+}
+
+/** Passes the URL of a new database to `use`, and then drops it. */
+export async function withDatabase(use) {
+  const { url, remove } = createDatabase();
   try {
-    return await use(`${new URL(`/${name}`, server).href}?sslmode=disable`);
+    return await use(url);
   } finally {
-    // A slot stays active for a moment after its reader was killed, and would prevent the drop.
-    const backends = `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE datname = '${name}'`;
-    psql(server, backends, `DROP DATABASE ${name} WITH (FORCE)`);
+    remove();
   }
 }
 
 /** Like `withDatabase`, with a connected client of pg as the second argument. */
-export function withClient(use) {
-  return withDatabase(async (url) => {
-    const client = await new pg.Client(url).connect();
-    try {
-      return await use(url, client);
-    } finally {
-      await client.end();
-    }
-  });
+export async function withClient(use) {
+  const { url, client, remove } = await openDatabase();
+  try {
+    return await use(url, client);
+  } finally {
+    await remove();
+  }
 }
 
 export function psql(url, ...statements) {

@@ -6,7 +6,7 @@ import { availableParallelism, cpus } from "node:os";
 import { promisify } from "node:util";
 import { here, MQ_BRIDGE } from "./paths.mjs";
 
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 300_000;
 const TICKS_PER_SECOND = 100;
 
 /** Runs a command to its end and returns `{ wall, cpu, rss }`. Rejects with its output if it fails. */

@@ -14,6 +14,36 @@ async function withClient(client, use) {
   }
 }
 
+export const withProducer = (use) =>
+  withClient(kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner }), use);
+
+/** The number of records in a topic. */
+export async function countRecords(topic, admin) {
+  if (!admin) return withClient(kafka.admin(), (connected) => countRecords(topic, connected));
+  return (await admin.fetchTopicOffsets(topic)).reduce((sum, { high }) => sum + Number(high), 0);
+}
+
+/** Calls `use` with the value of each record that a topic has now. */
+export async function readValues(topic, use) {
+  let left = await countRecords(topic);
+  const options = { groupId: randomUUID(), maxWaitTimeInMs: 100, maxBytesPerPartition: 4 * 2 ** 20 };
+  await withClient(kafka.consumer(options), async (consumer) => {
+    const { promise, resolve, reject } = Promise.withResolvers();
+    const eachBatch = async ({ batch }) => {
+      try {
+        for (const { value } of batch.messages) use(value);
+      } catch (error) {
+        reject(error);
+      }
+      left -= batch.messages.length;
+      if (left <= 0) resolve();
+    };
+    await consumer.subscribe({ topic, fromBeginning: true });
+    await consumer.run({ autoCommit: false, eachBatch });
+    if (left > 0) await promise;
+  });
+}
+
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
   messages: 2_300_000,
@@ -23,7 +53,7 @@ export default {
   },
   remove: (topic) => withClient(kafka.admin(), (admin) => admin.deleteTopics({ topics: [topic] })),
   write: (topic, batches) =>
-    withClient(kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner }), async (producer) => {
+    withProducer(async (producer) => {
       const toRecord = (value) => ({ value, headers: { "mq_bridge.message_id": randomUUID() } });
       for await (const batch of batches) await producer.send({ topic, messages: batch.map(toRecord) });
     }),

@@ -13,6 +13,12 @@ async function withClient(use) {
   }
 }
 
+/** Deletes the consumers of a stream, so that the next route reads it from its start. */
+export const rewind = (stream) =>
+  withClient(async (_, { consumers }) => {
+    for await (const { name } of consumers.list(stream)) await consumers.delete(stream, name);
+  });
+
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
   messages: 280_000,

@@ -27,6 +27,13 @@ async function* keys(Bucket) {
   }
 }
 
+/** Yields the bytes of each object, in key order. */
+export async function* objects(name) {
+  const Bucket = bucketOf(name);
+  for await (const Key of keys(Bucket))
+    yield Buffer.concat(await (await client.getObject({ Bucket, Key })).Body.toArray());
+}
+
 /** @type {import("../brokers.mjs").Adapter} */
 export default {
   messages: 550_000,
@@ -48,9 +55,7 @@ export default {
     }
   },
   async read(name, store) {
-    const Bucket = bucketOf(name);
-    for await (const Key of keys(Bucket)) {
-      const bytes = Buffer.concat(await (await client.getObject({ Bucket, Key })).Body.toArray());
+    for await (const bytes of objects(name)) {
       const payloads = [];
       for (let start = 0, end; (end = bytes.indexOf(10, start)) >= 0; start = end + 1)
         payloads.push(bytes.subarray(start, end));

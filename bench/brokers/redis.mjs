@@ -5,8 +5,10 @@ const { Redis } = createRequire(new URL("../../plugins/redis/package.json", impo
 const url = process.env.MQB_TEST_REDIS_URL ?? "redis://127.0.0.1:26379";
 const GROUP = "bench";
 
+export const connectRedis = () => new Redis(url, { protocol: 2 });
+
 async function withClient(use) {
-  const client = new Redis(url, { protocol: 2 });
+  const client = connectRedis();
   await use(client);
   await client.quit();
 }
