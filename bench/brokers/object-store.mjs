@@ -27,11 +27,13 @@ async function* keys(Bucket) {
   }
 }
 
-/** Yields the bytes of each object, in key order. */
+/** Yields the bytes of each object, in key order. mqb's markers are empty, and are skipped. */
 export async function* objects(name) {
   const Bucket = bucketOf(name);
-  for await (const Key of keys(Bucket))
-    yield Buffer.concat(await (await client.getObject({ Bucket, Key })).Body.toArray());
+  for await (const Key of keys(Bucket)) {
+    const bytes = Buffer.concat(await (await client.getObject({ Bucket, Key })).Body.toArray());
+    if (bytes.length > 0) yield bytes;
+  }
 }
 
 /** @type {import("../brokers.mjs").Adapter} */

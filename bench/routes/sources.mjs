@@ -85,7 +85,7 @@ export function fromWebhooks({ size, count }) {
 
   return {
     open: () => ({
-      from: `http://${address}/`,
+      from: `http://${address}/?listen=true`,
       input: { http: { url: address } },
       ready: (bridge) => untilListening(bridge, WEBHOOK),
       send: () => post(WEBHOOK, bodies),

@@ -92,12 +92,20 @@ export async function toApi() {
   };
 }
 
-/** mqb writes a field for each member, and mq-bridge the payload as one field. */
+/** mqb writes a field for each member, and lists those that are not strings. mq-bridge writes the payload as one field. */
+function recordOfEntry(list) {
+  const pairs = Array.from({ length: list.length / 2 }, (_, at) => list.slice(2 * at, 2 * at + 2));
+  const { payload, "mqb.json_fields": jsonFields, ...record } = Object.fromEntries(pairs);
+  if (payload) return JSON.parse(payload);
+
+  for (const name of JSON.parse(jsonFields)) record[name] = JSON.parse(record[name]);
+  return record;
+}
+
 export async function toRedis() {
   const stream = uniqueName();
   const { output } = await redis.create(stream);
   const client = connectRedis();
-  const memberOf = ([name, text]) => [name, /^(?:[[{]|true$|false$|[\d.]+$)/.test(text) ? JSON.parse(text) : text];
 
   return {
     to: `${output.redis_streams.url}?stream=${stream}`,
@@ -107,12 +115,7 @@ export async function toRedis() {
       for (let after = "-"; ; ) {
         const entries = await client.xrange(stream, after, "+", "COUNT", ROWS_PER_FETCH);
         if (entries.length === 0) return;
-        for (const [, list] of entries) {
-          const fields = new Map(Array.from({ length: list.length / 2 }, (_, at) => list.slice(2 * at, 2 * at + 2)));
-          add(
-            fields.has("payload") ? JSON.parse(fields.get("payload")) : Object.fromEntries([...fields].map(memberOf)),
-          );
-        }
+        for (const [, list] of entries) add(recordOfEntry(list));
         after = `(${entries.at(-1)[0]}`;
       }
     },
