@@ -38,6 +38,7 @@ exec("sh", "-c", "npm init --yes && npm install --omit=peer --no-audit --no-fund
 
 const results = { ...describeRun(), runs: flags.runs, failed: [] };
 const runs = `--runs=${flags.runs}`;
+results.routes = section(["kafka", "postgres", "rabbitmq", "nats", "redis", "minio"], "routes.mjs", runs);
 results.jobs = section(["postgres"], "jobs.mjs", runs, `--rows=${flags.rows}`);
 results.parquet = section([], "parquet.mjs", runs, `--rows=${Math.ceil(flags.rows / 2)}`);
 results.steps = section(["postgres"], "steps.mjs", runs);
