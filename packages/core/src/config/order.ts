@@ -1,5 +1,6 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { RetryPlan } from "../contract/retry.ts";
+import { isOneToOne } from "./delivery-policy.ts";
 import { mention } from "./label.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
@@ -59,6 +60,9 @@ export function inferOrder(
   if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
   if (retry?.keyOf) return { scope: "key", reason: `retry uses the key of ${mention(input)}`, condition };
+  // A step that combines messages would get only one of each key at a time.
+  if (output.output.ordersByKey && input.input.orderKeys && !obstacle && output.middlewares.every(isOneToOne))
+    return { scope: "key", reason: `${mention(output)} uses the key of ${mention(input)}`, condition };
   return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
 }
 

@@ -80,6 +80,8 @@ declare module "../plugin.ts" {
     readonly writesChangesToColumns?: boolean;
     /** The sink applies the truncate event of a mirror's repeated copy at once, instead of replacing the old rows at its end. */
     readonly emptiesOnRecopy?: boolean;
+    /** The sink is a slow step that must get the messages of each of the source's `orderKeys` one at a time, also across retries. */
+    readonly ordersByKey?: boolean;
   }
 
   interface EndpointDefinition<C> {

@@ -14,7 +14,7 @@ import {
   type Success,
   verdictForUnfinished,
 } from "../failure/interpret.ts";
-import { keysOf } from "../handler/handler.ts";
+import { keyReaderOf, keysOf } from "../handler/handler.ts";
 import type { Assignment } from "../state/assignment.ts";
 import { type EarlierWork, recordOf } from "../state/finished-work.ts";
 import type { KeyClaim } from "../state/key-queues.ts";
@@ -76,7 +76,7 @@ export class TaskList {
   /** Whether the order of keys allows one send of the whole batch. Ask in its turn, on a route without a handler. */
   get maySendWhole(): boolean {
     const { pacer, plan } = this.context;
-    if (!plan.retry?.keyOf) return true;
+    if (!keyReaderOf(plan)) return true;
 
     for (let index = 0; index < this.batch.length; index++) if (this.ticketAt(index)?.isBehind) return false;
     return this.assignment.keys.isEmpty && !pacer.writesEachMessage;

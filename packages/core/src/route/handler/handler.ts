@@ -1,3 +1,4 @@
+import { orderKeyReader } from "../../config/check-handler.ts";
 import type { RoutePlan } from "../../config/check-route.ts";
 import type { KeyReader } from "../../contract/handler.ts";
 import { coreErrors } from "../../errors/errors.ts";
@@ -83,8 +84,9 @@ export function handlerFailure(thrown: unknown): unknown {
 }
 
 /** Returns the reader of the key whose order the route keeps, if it has one. */
-export function keyReaderOf({ handler, retry }: RoutePlan): KeyReader | undefined {
-  return retry?.keyOf ?? handler?.keyOf;
+export function keyReaderOf({ handler, input, order, retry }: RoutePlan): KeyReader | undefined {
+  const orderKeys = order.scope === "key" ? input.input.orderKeys : undefined;
+  return retry?.keyOf ?? handler?.keyOf ?? (orderKeys && orderKeyReader(orderKeys));
 }
 
 /** Returns the key of each message, or `undefined` if the route has no key. A ticket has the key from before the later steps. */
