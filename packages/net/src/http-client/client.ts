@@ -16,6 +16,7 @@ import { isError } from "@mqb/sdk/unstable";
 import type { Dispatcher } from "undici";
 import { Body } from "../body.ts";
 import { tlsFailure } from "../failure.ts";
+import { AbortGroups } from "./abort-groups.ts";
 import {
   awsSigner,
   type RequestSigner,
@@ -25,7 +26,7 @@ import {
   tokenGrant,
 } from "./auth.ts";
 import type { AuthConfig } from "./config.ts";
-import { Exchange, type ExchangeOptions, type ExchangeResult } from "./exchange.ts";
+import { Exchange, type ExchangeContext, type ExchangeOptions, type ExchangeResult } from "./exchange.ts";
 import { type ConnectionPool, createPool, type PoolOptions, sharePool } from "./pool.ts";
 import { urlAuthorization } from "./proxy.ts";
 import { type HttpResponse, responseError } from "./status.ts";
@@ -124,6 +125,7 @@ export class HttpClient {
   private readonly options: HttpClientOptions;
   private readonly context: Context;
   private readonly headers: Readonly<Record<string, string>>;
+  private readonly exchanges: ExchangeContext;
   private pool!: Shared<ConnectionPool>;
   private sign: RequestSigner | undefined;
 
@@ -133,6 +135,7 @@ export class HttpClient {
     this.origin = this.url.origin;
     this.options = options;
     this.context = context;
+    this.exchanges = { clock: context.clock, aborts: new AbortGroups() };
     const authorization = options.auth ? undefined : urlAuthorization(this.url);
     const original = Object.entries(options.headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]);
     this.headers = { ...(authorization && { authorization }), ...Object.fromEntries(original) };
@@ -193,11 +196,11 @@ export class HttpClient {
    * @throws An unclassified error, the signal's reason or the deadline's error if no response headers arrive.
    */
   exchange(request: ExchangeRequest): Promise<ExchangeResult> {
-    const { clock } = this.context;
+    const { exchanges } = this;
     return this.send(request, (options, renewsToken) => {
-      if (!renewsToken) return new Exchange(this.pool.value.dispatcher, options, request, clock).result;
+      if (!renewsToken) return new Exchange(this.pool.value.dispatcher, options, request, exchanges).result;
       const consume: ExchangeOptions["consume"] = (head) => (head.status === 401 ? undefined : request.consume?.(head));
-      const { result } = new Exchange(this.pool.value.dispatcher, options, { ...request, consume }, clock);
+      const { result } = new Exchange(this.pool.value.dispatcher, options, { ...request, consume }, exchanges);
       return result.then((response) => (response.status === 401 && !response.error ? undefined : response));
     });
   }

@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { type Clock, onAbort } from "@mqb/sdk";
+import type { Clock } from "@mqb/sdk";
 import type { Dispatcher } from "undici";
 import { Body } from "../body.ts";
+import type { AbortGroups } from "./abort-groups.ts";
 import type { HttpResponse } from "./status.ts";
 
 export type ResponseHead = Pick<HttpResponse, "status" | "headers">;
@@ -31,6 +32,12 @@ export interface ExchangeResult extends HttpResponse {
 /** The response body exceeded `maxResponseBytes`. */
 export class ResponseTooLarge extends Error {}
 
+/** What the exchanges of one client share. */
+export interface ExchangeContext {
+  readonly clock: Clock;
+  readonly aborts: AbortGroups;
+}
+
 const NO_BODY = Buffer.alloc(0);
 
 /**
@@ -42,7 +49,7 @@ const NO_BODY = Buffer.alloc(0);
 export class Exchange implements Dispatcher.DispatchHandler {
   readonly result: Promise<ExchangeResult>;
   private readonly options: ExchangeOptions;
-  private readonly clock: Clock;
+  private readonly context: ExchangeContext;
   private readonly received = new Body();
   private resolve!: (result: ExchangeResult) => void;
   private reject!: (error: unknown) => void;
@@ -50,19 +57,23 @@ export class Exchange implements Dispatcher.DispatchHandler {
   private head: ResponseHead | undefined;
   private consumer: BodyConsumer | undefined;
   private cancelDeadline: (() => void) | undefined;
-  private removeListener: (() => void) | undefined;
   private settled = false;
 
-  constructor(pool: Dispatcher, request: Dispatcher.DispatchOptions, options: ExchangeOptions, clock: Clock) {
+  constructor(
+    pool: Dispatcher,
+    request: Dispatcher.DispatchOptions,
+    options: ExchangeOptions,
+    context: ExchangeContext,
+  ) {
     this.options = options;
-    this.clock = clock;
+    this.context = context;
     this.result = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
     });
     const { signal } = options;
     this.startDeadline();
-    this.removeListener = onAbort(signal, () => this.abort(signal?.reason));
+    if (signal) context.aborts.add(signal, this);
     try {
       if (!this.settled) pool.dispatch(request, this);
     } catch (error) {
@@ -125,10 +136,11 @@ export class Exchange implements Dispatcher.DispatchHandler {
     const { deadline } = this.options;
     this.cancelDeadline?.();
     this.cancelDeadline =
-      deadline && this.clock.timer(deadline.ms, () => this.abort(deadline.error(this.controller !== undefined)));
+      deadline &&
+      this.context.clock.timer(deadline.ms, () => this.abort(deadline.error(this.controller !== undefined)));
   }
 
-  private abort(error: unknown): void {
+  abort(error: unknown): void {
     if (this.settled) return;
     this.settle(error);
     this.controller?.abort(error as Error);
@@ -138,7 +150,8 @@ export class Exchange implements Dispatcher.DispatchHandler {
     if (this.settled) return;
     this.settled = true;
     this.cancelDeadline?.();
-    this.removeListener?.();
+    const { signal } = this.options;
+    if (signal) this.context.aborts.delete(signal, this);
     const { head } = this;
     if (!head) this.reject(error);
     else {
