@@ -161,6 +161,18 @@ const options = z.strictObject({
         "How many requests of a batch are sent at the same time. Set it to 1 to preserve the ordering of messages, also across retries. If the source is an outbox, 1 is the default.",
       ...output,
     }),
+  adaptive_concurrency: integer(1)
+    .nullish()
+    .meta({
+      description:
+        "Raise the number of requests in flight from `batch_concurrency` up to this while the server responds within a second. After a failure, such as 429 or a timeout, it returns to `batch_concurrency` for a minute. It has no effect if that is 1, or for change events. It is set to 100 automatically unless you set `batch_concurrency` or `pass_through_status`, callers wait for the responses or a request has several messages, except in mq-bridge syntax.",
+      ...output,
+    }),
+  order_by_key: field(z.boolean(), false, {
+    description:
+      "Send the messages of one Kafka key or SQS FIFO group one at a time and in order, also across retries. Other messages are sent concurrently. It is turned on automatically unless the route uses the responses or a request has several messages, except in mq-bridge syntax.",
+    ...output,
+  }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {
     description: "How long a connection is idle before TCP keep-alive probes start. 0 turns them off.",
     ...output,

@@ -1,5 +1,7 @@
 import type { Side } from "@mqb/sdk";
-import type { CopyDefinition, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
+import type { CopyDefinition, CopyRequest, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
+import type { HttpConfig } from "./config.ts";
+import { bodyFormatOf } from "./sink/body.ts";
 
 const DECODES_FORMS = "; a form becomes JSON for the steps, unless you set decode_forms=false";
 
@@ -8,6 +10,9 @@ const DISCARDS_RESPONSES =
 
 /** An empty list leaves only the content and trace headers, and the metadata that the route sets. */
 const OWN_HEADERS = { forward_headers: [] };
+
+/** Many servers and APIs limit a client to 100 concurrent requests. */
+const ADAPTIVE_CONCURRENCY = 100;
 
 export function traits(written: RawConfig, side: Side): EndpointTraits {
   if (side === "input") return { replies: true };
@@ -53,8 +58,12 @@ export const copy: CopyDefinition = {
       ...(format && !/^\s*[^{[\s]/.test(String(written["body"] ?? "")) && { body_format: format }),
       ...(!hasCaller && !isResponseUsed && responseCheck(written)),
     };
+    const config = { ...defaults, ...written };
     const notice = isGet && isSourceStored && !isResponseUsed ? DISCARDS_RESPONSES : batchSizeNotice(written);
-    return { config: { ...defaults, ...written }, ...(notice && { notice }) };
+    return {
+      config: { ...(!hasCaller && concurrencyDefaults(config, nesting)), ...config },
+      ...(notice && { notice }),
+    };
   },
   lookup(written, { overrides }) {
     const method = Object(overrides?.metadata)["http_method"] ?? written["method"];
@@ -69,6 +78,18 @@ export const copy: CopyDefinition = {
 /** Whether the method is GET or HEAD. Many servers reject a body with those, and others would get fields not meant for them. */
 function hasNoBody(method: unknown): boolean {
   return /^(?:get|head)$/i.test(String(method));
+}
+
+/** Allows more requests in flight, but only one for each key. Neither suits requests that have several messages. */
+function concurrencyDefaults(config: RawConfig, nesting: CopyRequest["nesting"]): RawConfig {
+  if ((bodyFormatOf(config as Partial<HttpConfig>) ?? "form") !== "form") return {};
+
+  // A server signals its limit with a failure, which the route must retry instead of passing it on.
+  const mayAdapt = config["batch_concurrency"] == null && config["pass_through_status"] !== true;
+  return {
+    ...(mayAdapt && { adaptive_concurrency: ADAPTIVE_CONCURRENCY }),
+    ...(nesting === undefined && { order_by_key: true }),
+  };
 }
 
 function responseCheck(written: RawConfig): RawConfig {

@@ -64,13 +64,19 @@ export const http = defineEndpoint<HttpConfig>({
       replies: config.stream_response_to === undefined && (bodyFormatOf(config) ?? "form") === "form",
       ordered: config.batch_concurrency === 1,
       keepsOrder: config.batch_concurrency === 1 ? "has batch_concurrency: 1" : undefined,
+      ordersByKey: config.order_by_key,
       idempotent: false,
       // A handler can add a credential to any request, and then every header of a sender matters.
       guardedKeys: ["*"],
       ignoresKey: config.forward_headers !== true && !/mqb\./i.test(String(config.forward_headers)),
     }),
     // The path and the query of a URL can contain secrets.
-    hints: ({ url }) => ({ messaging: { destination: httpAddressOf(url).server } }),
+    hints: ({ url, adaptive_concurrency: adaptive }, { routeInput }) => ({
+      messaging: { destination: httpAddressOf(url).server },
+      // Each batch ends with a wait for its slowest response, so many requests in flight need a larger one. A queue
+      // would instead withhold those messages from its other readers.
+      ...(adaptive != null && routeInput?.orderedCommit && { defaultBatchSize: 1024 }),
+    }),
     open: openSink,
   },
 });

@@ -27,7 +27,7 @@ export interface Bodies {
 }
 
 /** The format of the bodies, or `undefined` if each is one payload or template. */
-export function bodyFormatOf({ body_format, batch_size, batch_field }: HttpConfig): HttpConfig["body_format"] {
+export function bodyFormatOf({ body_format, batch_size, batch_field }: Partial<HttpConfig>): HttpConfig["body_format"] {
   return body_format ?? ((batch_size ?? batch_field) == null ? undefined : "json_array");
 }
 

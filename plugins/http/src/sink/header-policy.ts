@@ -12,7 +12,7 @@ import type { HttpConfig } from "../config.ts";
 import { forwardedHeaders, isForwarded } from "../wire/forwarded.ts";
 import { type DroppedHeaders, METHOD, PATH, QUERY, STATUS, VERSION } from "../wire/headers.ts";
 import { isConfiguredCredential } from "./credentials.ts";
-import { canonicalName, ORDER_KEYS } from "./overrides.ts";
+import { canonicalName, isOrder } from "./overrides.ts";
 
 /** Metadata that is internal or would change how the server reads the request. */
 export const EXCLUDED: ReadonlySet<string> = new Set([
@@ -125,7 +125,8 @@ export class HeaderPolicy {
 
   private valueToSend(metadata: Metadata, key: string, value: string, keepsOthers: boolean): string | undefined {
     if (key === VERSION) return value;
-    if (this.option === false) return undefined;
+    // Provenance marks double the number of keys, and no request has them.
+    if (this.option === false || key.startsWith(RECEIVED_PREFIX)) return undefined;
 
     const name = key.toLowerCase();
     if (name.startsWith(OWN_PREFIX)) return this.forwards(name) ? value : undefined;
@@ -139,8 +140,7 @@ export class HeaderPolicy {
 
   /** `OverridePolicy` has already removed the orders that a sender may not give. */
   private isContent(name: string): boolean {
-    const canonical = canonicalName(name);
-    return CONTENT_AND_TRACING.test(canonical) || ORDER_KEYS.has(canonical) || name === this.idempotencyHeader;
+    return CONTENT_AND_TRACING.test(canonicalName(name)) || isOrder(name) || name === this.idempotencyHeader;
   }
 
   /** Whether the request for this metadata acts with the route's authority. */

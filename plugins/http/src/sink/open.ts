@@ -9,12 +9,13 @@ import {
   type Target,
 } from "@mqb/net/http-client";
 import { errors, HeaderEncoder, type OpenContext, type Publisher } from "@mqb/sdk";
-import { DEFAULT_BATCH_CONCURRENCY, type HttpConfig } from "../config.ts";
+import type { HttpConfig } from "../config.ts";
 import { httpErrors } from "../errors.ts";
 import { signer } from "../webhook.ts";
 import { DroppedHeaders } from "../wire/headers.ts";
 import { hasWaitingCallers } from "../wire/waiting-callers.ts";
 import { compileBodies } from "./body.ts";
+import { ConcurrencyLimit, concurrencyRange } from "./concurrency.ts";
 import { hasCredentials } from "./credentials.ts";
 import { HeaderPolicy } from "./header-policy.ts";
 import { OverridePolicy } from "./overrides.ts";
@@ -49,7 +50,7 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
   );
   const to = config.stream_response_to;
   const ms = config.request_timeout_ms;
-  const concurrency = config.batch_concurrency ?? (context.routeInput?.keepsOrder ? 1 : DEFAULT_BATCH_CONCURRENCY);
+  const { min, max } = concurrencyRange(config, context.routeInput);
   const settings: Omit<SinkSettings, "client" | "stream"> = {
     clock: context.clock,
     target,
@@ -62,8 +63,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     dropped,
     overrides: new OverridePolicy(config, target, context.log),
     deadline: { ms, error: (isConnected) => timeoutError(target, ms, isConnected) },
-    concurrency,
-    step: context.slowStep(concurrency * (bodies?.batchSize ?? 1)),
+    concurrency: new ConcurrencyLimit({ min, max, timeoutMs: ms, clock: context.clock }),
+    step: context.slowStep(min * (bodies?.batchSize ?? 1)),
     keepsOrder: context.keepsOrder ?? false,
     stopsAtOutage: context.retries !== undefined,
     stopsAtFailure: context.stopsAtFailure ?? false,

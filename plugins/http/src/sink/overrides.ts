@@ -8,7 +8,14 @@ import { hasLogin, isConfiguredCredential } from "./credentials.ts";
 const ORDERS = [METHOD, PATH, QUERY, ...METHOD_HEADERS, ...PATH_HEADERS];
 
 const METHOD_KEYS: ReadonlySet<string> = new Set([METHOD, ...METHOD_HEADERS].map(canonicalName));
-export const ORDER_KEYS: ReadonlySet<string> = new Set(ORDERS.map(canonicalName));
+const ORDER_KEYS: ReadonlySet<string> = new Set(ORDERS.map(canonicalName));
+/** Matches every spelling of an order. Most messages have none, and one test is faster than `canonicalName`. */
+const ORDER_NAME = new RegExp(`^(?:${[...ORDER_KEYS].join("|").replaceAll("-", "[-_]")})$`, "i");
+
+/** Whether a metadata key chooses the method, path or query of a request. */
+export function isOrder(key: string): boolean {
+  return ORDER_NAME.test(key);
+}
 
 /** CGI and its descendants give `x_a` and `X-A` the same name. */
 export function canonicalName(name: string): string {
@@ -36,11 +43,10 @@ export class OverridePolicy {
 
   /** Returns the metadata without the orders that its sender may not give. */
   apply(metadata: Metadata): Metadata {
-    const fixed = this.fixedKeys(metadata);
-    if (!fixed) return metadata;
     let allowed: Map<string, string> | undefined;
     for (const key of metadata.keys()) {
-      if (!fixed.has(canonicalName(key)) || configuredValue(metadata, key) !== undefined) continue;
+      if (!isOrder(key) || configuredValue(metadata, key) !== undefined) continue;
+      if (!this.fixedKeys(metadata)?.has(canonicalName(key))) continue;
       allowed ??= new Map(metadata);
       allowed.delete(key);
     }

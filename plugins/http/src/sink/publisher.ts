@@ -35,6 +35,7 @@ import type { Signer } from "../webhook.ts";
 import type { DroppedHeaders } from "../wire/headers.ts";
 import { type Bodies, failureIn } from "./body.ts";
 import { classifyStatus } from "./classify.ts";
+import type { ConcurrencyLimit } from "./concurrency.ts";
 import type { HeaderPolicy } from "./header-policy.ts";
 import type { OverridePolicy } from "./overrides.ts";
 import type { PathTemplate } from "./path-template.ts";
@@ -57,7 +58,7 @@ export interface SinkSettings {
   readonly dropped: DroppedHeaders;
   readonly overrides: OverridePolicy;
   readonly deadline: NonNullable<ExchangeRequest["deadline"]>;
-  readonly concurrency: number;
+  readonly concurrency: ConcurrencyLimit;
   readonly step: SlowStep;
   /** See `OpenContext.keepsOrder`. */
   readonly keepsOrder: boolean;
@@ -111,7 +112,7 @@ export class HttpPublisher implements Publisher {
     const target = this.settings.target.display;
     const scope = new AbortScope(this.closed.signal);
     const removeListener = onAbort(signal, () => scope.abort(errors.ABORTED({ target }, { cause: signal.reason })));
-    const send = new BatchSend(batch, scope.signal, this.settings);
+    const send = new BatchSend(batch, scope.signal, this.settings, this.sends);
     this.sends.add(send);
     try {
       return await send.run();
@@ -166,10 +167,16 @@ class BatchSend {
   private readonly settings: SinkSettings;
   private readonly tokens: BatchTokens | undefined;
   private readonly outcomes: Outcome[];
+  /** All batches that are being sent, which share the concurrency limit. */
+  private readonly sends: ReadonlySet<BatchSend>;
+  /** The promises of all workers so far. Each sends one request at a time. */
+  private readonly workers: Promise<void>[] = [];
+  private activeWorkers = 0;
   private next = 0;
   private consecutiveOutages = 0;
 
-  constructor(batch: MessageBatch, signal: AbortSignal, settings: SinkSettings) {
+  constructor(batch: MessageBatch, signal: AbortSignal, settings: SinkSettings, sends: ReadonlySet<BatchSend>) {
+    this.sends = sends;
     this.batch = batch;
     this.signal = signal;
     this.settings = settings;
@@ -178,33 +185,53 @@ class BatchSend {
   }
 
   async run(): Promise<readonly Outcome[]> {
-    const length = Math.min(this.settings.concurrency, this.batch.length);
     const slice = this.settings.step.begin();
-    await Promise.all(Array.from({ length }, () => this.work(slice)));
+    this.addWorkers(slice);
+    // The loop also awaits the workers that are added meanwhile.
+    for (const worker of this.workers) await worker;
     slice.end();
 
     if (this.tokens?.failure !== undefined) this.lastError = reasonOf(this.tokens.failure);
     return this.outcomes;
   }
 
+  private get limit(): number {
+    return this.settings.concurrency.perBatch(this.sends.size);
+  }
+
+  private addWorkers(slice: Slice): void {
+    while (this.activeWorkers < this.limit && this.next < this.batch.length) this.workers.push(this.work(slice));
+  }
+
+  /** Sends requests until the batch is done, or the limit has fallen below the number of workers. */
   private async work(slice: Slice): Promise<void> {
-    while (this.next < this.batch.length) {
-      if (slice.isOver(this.next)) return this.skipRest();
+    const { bodies, clock, concurrency } = this.settings;
+    this.activeWorkers += 1;
+    while (this.next < this.batch.length && this.activeWorkers <= this.limit) {
+      if (slice.isOver(this.next)) {
+        this.skipRest();
+        break;
+      }
 
       const indices: number[] = [];
       try {
         // `take` throws synchronously, so that an invalid message can stop the requests after it.
         const call = this.take(indices);
-        if (!call) return;
+        if (!call) break;
+        const startedAt = clock.monotonic();
         this.inFlight += 1;
         const outcome = await this.request(call).finally(() => (this.inFlight -= 1));
         this.consecutiveOutages = 0;
-        for (const index of indices) this.outcomes[index] = this.settings.bodies?.batchSize ? ACCEPTED : outcome;
+        for (const index of indices) this.outcomes[index] = bodies?.batchSize ? ACCEPTED : outcome;
+        concurrency.succeeded(startedAt);
+        this.addWorkers(slice);
       } catch (error) {
         this.consecutiveOutages = outageOf(error) ? this.consecutiveOutages + 1 : 0;
+        if (kindOf(error, "retryable") !== "permanent" && !this.signal.aborted) concurrency.failed();
         for (const index of indices) this.fail(index, error);
       }
     }
+    this.activeWorkers -= 1;
   }
 
   /** Takes the messages of the next request, and adds them to `indices`. One that does not fit fails alone. */
