@@ -6,6 +6,7 @@ import { type JsonIndex, NO_NODE, ROOT_NODE } from "@mqb/json";
 import type { SchemaElement } from "hyparquet-writer";
 import { type Chunk, Column, type Position } from "./column.ts";
 import { type Fields, type FieldType, isScalar } from "./field-type.ts";
+import { KeyLookup } from "./key-lookup.ts";
 import { leafOf } from "./leaf.ts";
 import type { Usage } from "./level-runs.ts";
 import { isEmptyString, isNull } from "./nodes.ts";
@@ -40,13 +41,13 @@ export class Shredder {
   private readonly columns: Column[] = [];
   private readonly usage: Usage = { bytes: 0 };
   private readonly members: readonly Member[];
-  private readonly stored: Map<string, Member>;
+  private readonly stored = new KeyLookup<Member>();
 
   /** @param omitted Top-level fields that stay null. */
   constructor(fields: Fields, omitted: readonly string[]) {
-    this.stored = this.createMembers(fields, { path: [], definition: 0, repetition: 0 });
-    this.members = [...this.stored.values()];
-    for (const name of omitted) this.stored.delete(name);
+    const members = this.createMembers(fields, { path: [], definition: 0, repetition: 0 });
+    this.members = [...members.values()];
+    for (const [name, member] of members) if (!omitted.includes(name)) this.stored.set(name, member);
   }
 
   get columnCount(): number {
@@ -62,7 +63,7 @@ export class Shredder {
   add(row: JsonIndex): void {
     for (let node = row.first(ROOT_NODE); node !== NO_NODE; node = row.next(node)) {
       // A key has no column if it is omitted, or was only ever null.
-      const member = this.stored.get(row.key(node));
+      const member = this.stored.get(row, node);
       if (!member) continue;
 
       this.addMissingRows(member);
@@ -123,19 +124,19 @@ class StructWriter implements FieldWriter {
   readonly definition: number;
   readonly takesEmptyString = false;
   private readonly members: readonly Member[];
-  private readonly byName: ReadonlyMap<string, Member>;
+  private readonly byName = new KeyLookup<Member>();
   private objects = 0;
 
   constructor(members: ReadonlyMap<string, Member>, definition: number) {
     this.definition = definition;
     this.members = [...members.values()];
-    this.byName = members;
+    for (const [name, member] of members) this.byName.set(name, member);
   }
 
   add(row: JsonIndex, object: number, repetition: number): void {
     const objects = ++this.objects;
     for (let node = row.first(object); node !== NO_NODE; node = row.next(node)) {
-      const member = this.byName.get(row.key(node));
+      const member = this.byName.get(row, node);
       if (!member) continue;
 
       member.objects = objects;
