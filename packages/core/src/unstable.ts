@@ -23,6 +23,7 @@ export type { FieldChecks } from "./contract/field-checks.ts";
 
 export { fieldsFrom, type SlabFields, slabBatch } from "./message/batch.ts";
 export { BufferPool, GrowingBuffer, isSlabUtf8, poisonRecycled } from "./message/buffers.ts";
+export { copyToSlab } from "./route/handler/results.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { configuredKey, orderKeyReader } from "./config/check-handler.ts";

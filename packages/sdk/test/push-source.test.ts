@@ -62,6 +62,24 @@ describe("pushSource", () => {
     expect(ack.mock.calls).toEqual([[["a", "b"]]]);
   });
 
+  it.each([
+    [["a", "b"], "\n"],
+    [["a\nb", "c"], undefined],
+    [["", "b"], undefined],
+  ])("delivers %j in a slab with the terminator %j, and redelivers the same messages", async (items, terminator) => {
+    const { openSource, push } = setup({ ack() {} });
+    const consumer = await openSource();
+    push(...items);
+    const { batch, commit } = await consumer.receive(2, never);
+    const slab = batch.unsafeSlab!;
+    expect(items.map((_, i) => slab.bytes.toString("utf8", slab.starts[i], slab.ends[i]))).toEqual(items);
+    expect(slab.terminator && Buffer.from(slab.terminator).toString()).toBe(terminator);
+
+    const id = batch.id(1);
+    await commit([ACK, NACK]);
+    expect((await consumer.receive(2, never)).batch.id(0)).toBe(id);
+  });
+
   it("redelivers nacked messages in their original order, ahead of newer ones", async () => {
     const { openSource, push } = setup({ ack() {} });
     const consumer = await openSource();

@@ -80,7 +80,7 @@ export class Message {
     this.pairs = !metadata || isMetadata(metadata) ? metadata : new Map(Object.entries(metadata));
   }
 
-  /** A message that reads its parts from a batch. Called by batches only. */
+  /** A message that reads each of its parts from `source`, such as a batch, when it is first needed. */
   static in(source: MessageSource, index: number): Message {
     const message = new Message(EMPTY);
     message.bytes = undefined;

@@ -1,6 +1,5 @@
 import {
   ACK,
-  batchOf,
   type Consumer,
   type Delivery,
   type Disposition,
@@ -16,6 +15,7 @@ import {
   sessionKey,
   type SourcePosition,
 } from "@mqb/core/plugin";
+import { copyToSlab } from "@mqb/core/unstable";
 import { bestEffort, Notifier, once } from "../async.ts";
 import { CLOSE_STEP_MS } from "../connector/connection.ts";
 import { StatusReporter } from "../connector/status.ts";
@@ -408,7 +408,7 @@ export abstract class BufferedSource<Item> implements AsyncDisposable {
     this.ackWindow?.onDelivery(entries.length);
     this.taken();
     const { handlers } = this;
-    const batch = batchOf(entries.map(({ message }) => message));
+    const batch = copyToSlab(entries.map(({ message }) => message));
     // V8 allocates a function literal that is assigned to a property in the old generation, where it would keep the
     // batch alive until the next full garbage collection.
     const locate = (index: number) => handlers.locate!(entries[index]!.item);

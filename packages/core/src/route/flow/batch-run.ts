@@ -7,7 +7,7 @@ import { Wakeup } from "../../util/async.ts";
 import { isSuccess, type SendOutcome, verdictAfterDeadLetter } from "../failure/interpret.ts";
 import type { HandlerCaller, HandlerCalls } from "../handler/caller.ts";
 import { handlerFailure } from "../handler/handler.ts";
-import { batchOfResults } from "../handler/results.ts";
+import { copyToSlab } from "../handler/results.ts";
 import type { Assignment } from "../state/assignment.ts";
 import type { Receipt, Turn } from "../state/in-flight.ts";
 import { SLICE_MS } from "../state/pacer.ts";
@@ -360,7 +360,7 @@ export class BatchRun {
     const indices = new Uint32Array(selected.map(({ index }) => index));
     if (!this.context.handler) return selected.length === batch.length ? batch : batch.select(indices);
 
-    const results = inheritPositions(batchOfResults(selected.map(({ result }) => result!)), batch, indices);
+    const results = inheritPositions(copyToSlab(selected.map(({ result }) => result!)), batch, indices);
     const { positions } = results;
     if (positions && selected.some(({ part }) => part > 0))
       results.positions = (at) => partPosition(positions(at), "handler", selected[at]!.part);

@@ -29,8 +29,8 @@ export class JsonResult extends Message {
   }
 }
 
-/** Copies results into one slab, which later steps and sinks read faster than a list. Large payloads gain nothing from that. */
-export function batchOfResults(results: readonly Message[]): MessageBatch {
+/** Copies messages into one slab, which later steps and sinks read faster than a list. Large payloads gain nothing from that. */
+export function copyToSlab(results: readonly Message[]): MessageBatch {
   const list = batchOf(results);
   const size = results.reduce((sum, result) => sum + contentOf(result).length, 0);
   if (results.length < 2 || size > MAX_SLAB_BYTES || results.some(hasOrigin)) return list;
