@@ -1,7 +1,7 @@
 // The layering rules of ARCHITECTURE.md, checked by `npm run check:layers`. Tests may import anything.
 
-/** The sources that prove the stable API sufficient. Kafka is exempt: it encodes record batches with unstable buffers and codecs. */
-const STABLE_ONLY = "^(plugins/(amqp|aws|mqtt|nats|redis|zeromq)|templates/[^/]+)/src/";
+/** The sources that prove the stable API sufficient. Kafka and Redis are exempt: they encode batches with unstable buffers. */
+const STABLE_ONLY = "^(plugins/(amqp|aws|mqtt|nats|zeromq)|templates/[^/]+)/src/";
 
 /**
  * The folders and files in the `src` of a package, from the top down. Each may import only those after it. A name that

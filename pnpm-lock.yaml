@@ -2180,6 +2180,9 @@ importers:
 
   plugins/redis:
     dependencies:
+      '@mqb/json':
+        specifier: workspace:*
+        version: link:../../packages/json
       '@mqb/net':
         specifier: workspace:*
         version: link:../../packages/net

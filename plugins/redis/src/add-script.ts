@@ -1,12 +1,13 @@
-import { type OpenContext, sessionKey } from "@mqb/sdk";
-import { type Client, isCluster } from "./connection.ts";
-import type { Value } from "./convert.ts";
+import { type ConnectorContext, sessionKey } from "@mqb/sdk";
+import type { CommandWriter } from "./command-writer.ts";
+import type { Client } from "./connection.ts";
+import { type Argument, byteLengthOf } from "./resp.ts";
 
 /** The arguments of one XADD. */
 export interface Addition {
   readonly stream: string;
   readonly id: string;
-  readonly fields: readonly Value[];
+  readonly fields: readonly Argument[];
 }
 
 /** ARGV has the number of arguments of each XADD, followed by them. Returns how many succeeded before the first error. */
@@ -31,19 +32,20 @@ const UNSUPPORTED = sessionKey("redis scripts unsupported");
 /**
  * Returns a function that adds the leading small entries of one stream with a single script call, and resolves with their
  * number. The caller sends the others as commands, so every error that it reports is the server's reply to a plain XADD.
+ * It is for a cluster, where commands cannot be pipelined. A script takes the server about twice as long as its commands.
  * @param options The arguments between the key and the id.
  */
 export function addWithScript(
-  client: Client,
+  commands: CommandWriter,
   options: readonly string[],
-  { log, session }: Pick<OpenContext, "log" | "session">,
+  { client, log, session }: Pick<ConnectorContext<unknown, Client>, "client" | "log" | "session">,
 ): (additions: readonly Addition[]) => Promise<number> {
   let isUsable = !session.has(UNSUPPORTED);
   let hasWorked = false;
   return async (additions) => {
     if (!isUsable || additions.length < 2) return 0;
     const key = additions[0]!.stream;
-    const args: Value[] = [SCRIPT, "1", key];
+    const args: Argument[] = [];
     let count = 0;
     for (const { stream, id, fields } of additions) {
       if (stream !== key || args.length >= MAX_ARGUMENTS || !isSmall(fields)) break;
@@ -52,22 +54,21 @@ export function addWithScript(
     }
     if (count < 2) return 0;
     try {
-      const added = (await client.call("eval", args)) as number;
+      const added = (await commands.call(client, ["eval", SCRIPT, "1", key], args)) as number;
       hasWorked = true;
       return added;
     } catch (error) {
       // A failover is not a reason to do without scripts, on which the speed of a cluster depends.
-      if (isCluster(client) && !UNAVAILABLE.test((error as Error).message)) throw error;
+      if (!UNAVAILABLE.test((error as Error).message)) throw error;
       isUsable = false;
-      // Remembered across reconnects, because a proxy may respond to EVAL by closing the connection.
       if (!hasWorked) session.set(UNSUPPORTED, true);
-      if ((error as Error).name !== "ReplyError") throw error;
       log.debug("the server rejected EVAL; sending one command per entry");
       return 0;
     }
   };
 }
 
-function isSmall(fields: readonly Value[]): boolean {
-  return fields.length <= MAX_ENTRY_VALUES && fields.reduce((sum, { length }) => sum + length, 0) <= MAX_ENTRY_LENGTH;
+function isSmall(fields: readonly Argument[]): boolean {
+  if (fields.length > MAX_ENTRY_VALUES) return false;
+  return fields.reduce((sum, field) => sum + byteLengthOf(field), 0) <= MAX_ENTRY_LENGTH;
 }

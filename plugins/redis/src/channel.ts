@@ -11,15 +11,18 @@ import {
   sessionKey,
 } from "@mqb/sdk";
 import type { Cluster, Redis } from "ioredis";
+import { CommandWriter } from "./command-writer.ts";
 import type { Config } from "./config.ts";
 import { type Client, isCluster } from "./connection.ts";
+import { isError } from "./errors.ts";
 
 interface Publication {
   readonly channel: string;
   readonly payload: Buffer;
 }
 
-type Results = [error: Error | null, receivers: unknown][];
+/** For each publication, the number of its receivers or its error. */
+type Results = readonly unknown[];
 
 const CHANNEL = "mqb.src.redis_channel";
 const WARNED = sessionKey("redis channel without subscribers");
@@ -64,14 +67,15 @@ export const channelSource = pushSource<Config, Client, Publication>({
 
 /** Publishes each payload to a channel. */
 export const channelSink = batchSink<Config, Client, Publication>({
-  capabilities: () => ({ confirms: false }),
-  open(context) {
+  capabilities: () => ({ confirms: false, unsafeBufferReuse: true }),
+  async open(context) {
     const { client, config, log, session, target } = context;
     const channels = new Destination(config.channel!, context, (name) => (name === "" ? "it is empty" : undefined));
     const unreceived = requireSubscriber(context, channels.constant === undefined);
     const omitted = new OmittedMetadata(context);
     // A cluster keeps the order of the messages that one node publishes.
-    const node = isCluster(client) ? client.nodes("master")[0]! : client;
+    const node = isCluster(client) ? client.nodes("master")[0]! : (client as Redis);
+    const commands = await CommandWriter.load();
 
     /** PUBLISH counts only the subscribers of its own node. */
     async function countInCluster(
@@ -79,10 +83,10 @@ export const channelSink = batchSink<Config, Client, Publication>({
       results: Results,
       records: readonly Publication[],
     ): Promise<Results> {
-      const names = [...new Set(records.filter((_, i) => results[i]![1] === 0).map(({ channel }) => channel))];
+      const names = [...new Set(records.filter((_, i) => results[i] === 0).map(({ channel }) => channel))];
       if (names.length === 0) return results;
       // If no subscriber is required, the count serves only for one warning.
-      if (!unreceived && !session.first(COUNTED)) return results.map(([error]) => [error, 1]);
+      if (!unreceived && !session.first(COUNTED)) return results.map((result) => result || 1);
 
       const counts = await countSubscribers(cluster, node, names);
       if (counts.isUncertain && unreceived && session.first(WARNED_UNCERTAIN))
@@ -90,7 +94,7 @@ export const channelSink = batchSink<Config, Client, Publication>({
           `require_subscriber cannot be verified for ${target}: another node has pattern subscribers, is down, or denies PUBSUB`,
         );
       const isHeard = (i: number) => counts.isUncertain || counts.subscribed.has(records[i]!.channel);
-      return results.map(([error, receivers], i) => [error, isHeard(i) ? 1 : receivers]);
+      return results.map((result, i) => (result === 0 && isHeard(i) ? 1 : result));
     }
 
     return {
@@ -99,15 +103,15 @@ export const channelSink = batchSink<Config, Client, Publication>({
         return { channel: channels.resolve(batch, index), payload: asBuffer(batch.payload(index)) };
       },
       async write(records) {
-        const pipeline = node.pipeline();
-        for (const { channel, payload } of records) pipeline.publish(channel, payload);
-        let results = (await pipeline.exec())!;
+        const pipeline = commands.pipeline(node, "publish");
+        for (const { channel, payload } of records) pipeline.add(["publish", channel, payload]);
+        let results: Results = await pipeline.end();
         if (isCluster(client)) results = await countInCluster(client, results, records);
-        if (!unreceived && results.some(([, receivers]) => receivers === 0) && session.first(WARNED))
+        if (!unreceived && results.includes(0) && session.first(WARNED))
           log.warn(`${target} has no subscribers; Redis discards such messages`);
-        return results.map(([error, receivers]) => {
-          if (error) return failed(error);
-          return receivers === 0 && unreceived ? unreceived : ACCEPTED;
+        return results.map((result) => {
+          if (isError(result)) return failed(result);
+          return result === 0 && unreceived ? unreceived : ACCEPTED;
         });
       },
     };

@@ -27,7 +27,6 @@ export type Value = string | Buffer;
 export type Pair = readonly [name: Value, value: Value];
 
 const MAX_ASCII = 0x7f;
-const MAX_STRING_BYTES = 4096;
 const MAX_REPEATED_FIELD_LENGTH = 1024;
 export const PAYLOAD = "payload";
 /** The id field that mq-bridge reads and writes. */
@@ -161,16 +160,14 @@ function deriveId({ id, fields }: Entry, origin: string): MessageId {
 
 /** Returns the alternating field names and values for XADD. */
 export function toFields(batch: MessageBatch, index: number): Value[] {
-  const bytes = asBuffer(batch.payload(index));
-  // ioredis encodes a command much faster if all of its arguments are strings.
-  const payload = bytes.length <= MAX_STRING_BYTES ? textOrBytes(bytes) : bytes;
+  const payload = asBuffer(batch.payload(index));
   const metadata = batch.metadata(index);
   const id = batch.id(index).replaceAll("-", "");
   if (metadata.size === 0) return [PAYLOAD, payload, ID, id, DOCUMENTED_ID, id];
 
   const extraJson = metadata.get(EXTRA_FIELDS);
   const extra = extraJson === undefined ? undefined : parsePairs(Buffer.from(extraJson));
-  const own = metadata.has(FIELDS_AS_PAYLOAD) ? payloadFields(bytes) : undefined;
+  const own = metadata.has(FIELDS_AS_PAYLOAD) ? payloadFields(payload) : undefined;
   // An extra field named `payload` is a repetition; in an entry without one it would become the payload.
   const repeated = extra?.filter(([name]) => !own || name !== PAYLOAD) ?? [];
   const fields: Value[] = [...repeated.flat(), ...(own?.flat() ?? [PAYLOAD, payload]), ID, id];

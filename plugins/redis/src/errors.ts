@@ -56,6 +56,6 @@ export function isTooLarge(error: Error): boolean {
 }
 
 /** Unlike `instanceof` alone, also recognizes an error of another realm. Under Jest, all errors of Node.js itself are such. */
-function isError(value: unknown): value is Error {
+export function isError(value: unknown): value is Error {
   return value instanceof Error || isNativeError(value);
 }

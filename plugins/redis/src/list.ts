@@ -11,6 +11,7 @@ import {
   pollSource,
   sessionKey,
 } from "@mqb/sdk";
+import { CommandWriter } from "./command-writer.ts";
 import type { Config } from "./config.ts";
 import type { Client } from "./connection.ts";
 
@@ -117,11 +118,12 @@ function openQueue({ client, config, clock }: Context): Poller<Element> {
 
 /** Appends each payload to a list. */
 export const listSink = batchSink<Config, Client, { readonly list: string; readonly element: Buffer }>({
-  capabilities: () => ({ confirms: true }),
+  capabilities: () => ({ confirms: true, unsafeBufferReuse: true }),
   async open(context) {
     const lists = new Destination(context.config.list!, context, (name) => (name === "" ? "it is empty" : undefined));
     if (lists.constant !== undefined) await requireList(context, lists.constant);
     const omitted = new OmittedMetadata(context);
+    const commands = await CommandWriter.load();
     return {
       limits: { messages: 1024 },
       groupBy: ({ list }) => list,
@@ -130,7 +132,8 @@ export const listSink = batchSink<Config, Client, { readonly list: string; reado
         return { list: lists.resolve(batch, index), element: asBuffer(batch.payload(index)) };
       },
       async write(records) {
-        await context.client.rpush(records[0]!.list, ...records.map(({ element }) => element));
+        const elements = records.map(({ element }) => element);
+        await commands.call(context.client, ["rpush", records[0]!.list], elements);
         await context.client.awaitReplicas?.();
       },
     };
