@@ -17,6 +17,7 @@ import type * as Nats from "nats";
 import { AnnouncedNodes } from "./cluster.ts";
 import { CONNECTION_FIELDS, DEFAULTS, type NatsConfig } from "./config.ts";
 import { classify, type Denial, toDenial } from "./errors.ts";
+import { installFrameReader } from "./frame-reader.ts";
 import { announcedIdentityCheck, identityCheck, parseServers, type Servers } from "./servers.ts";
 
 const CONNECT_TIMEOUT_MS = 4000;
@@ -199,6 +200,7 @@ async function connect(config: NatsConfig, context: ConnectContext): Promise<Nat
     );
     return other;
   });
+  installFrameReader(connection);
   return new NatsClient(nats, connection, announced, config, context);
 }
 

@@ -15,7 +15,7 @@ import {
 } from "@mqb/sdk";
 import type { Msg } from "nats";
 import * as z from "zod";
-import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";
+import { type HeaderRecord, type RawMessage, rawOf, readRawHeaders } from "./raw-headers.ts";
 
 /** The message id as 32 hexadecimal digits. */
 export const ID_HEADER = "mq_bridge.message_id";
@@ -38,6 +38,8 @@ const NON_ASCII = /[\u0080-\uffff]/;
 const HEX_ID = /^[0-9a-f]{32}(?:,|$)/i;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const MAX_WARNINGS = 16;
+const DOT = 0x2e;
+const ZERO = 0x30;
 const exactSchema = z.array(z.tuple([z.string(), z.array(z.string())]));
 
 /** Converts between metadata and headers. A name that cannot be read is counted, and logged once. */
@@ -83,8 +85,8 @@ export class HeaderCodec {
   }
 
   /** Like mq-bridge, omits empty values and joins repeated ones with commas. `EXACT_HEADERS` keeps the originals. */
-  decode(msg: Msg): Map<string, string> {
-    const headers = readRawHeaders(msg);
+  decode(raw: RawMessage): Map<string, string> {
+    const headers = readRawHeaders(raw);
     const metadata = new Map<string, string>();
     // Distinct names and non-empty ASCII values need no conversion.
     for (const [name, value] of headers)
@@ -194,16 +196,31 @@ export interface DeliveryInfo {
   readonly pending: number;
 }
 
+/** Scratch memory for `deliveryInfo`: each token of the subject as a decimal number, and its end. */
+const tokenValues: number[] = [];
+const tokenEnds: number[] = [];
+
 /** Parses `$JS.ACK.[<domain>.<account>.]<stream>.<consumer>.<deliveries>.<sequence>.<consumer sequence>.<time>.<pending>`. */
 export function deliveryInfo(ackSubject: string): DeliveryInfo & { readonly consumerSequence: number } {
-  const tokens = ackSubject.split(".");
-  const first = tokens.length === 9 ? 4 : 6;
+  let count = 0;
+  let value = 0;
+  for (let at = 0; at <= ackSubject.length; at++) {
+    const code = at < ackSubject.length ? ackSubject.charCodeAt(at) : DOT;
+    if (code !== DOT) value = 10 * value + (code - ZERO);
+    else {
+      tokenValues[count] = value;
+      tokenEnds[count++] = at;
+      value = 0;
+    }
+  }
+
+  const first = count === 9 ? 4 : 6;
   return {
-    deliveries: Number(tokens[first]),
-    sequence: Number(tokens[first + 1]),
-    consumerSequence: Number(tokens[first + 2]),
-    storedAt: BigInt(tokens[first + 3]!),
-    pending: Number(tokens[first + 4]),
+    deliveries: tokenValues[first]!,
+    sequence: tokenValues[first + 1]!,
+    consumerSequence: tokenValues[first + 2]!,
+    storedAt: BigInt(ackSubject.slice(tokenEnds[first + 2]! + 1, tokenEnds[first + 3])),
+    pending: tokenValues[first + 4]!,
   };
 }
 
@@ -215,19 +232,70 @@ export interface ReadOptions {
   readonly multipleSubjects: boolean;
 }
 
-/** @param info Present for a message from a stream. */
-export function toMessage(msg: Msg, options: ReadOptions, info?: DeliveryInfo): Message {
-  const metadata = options.codec.decode(msg);
-  if (!info && msg.reply && !metadata.has(REPLY_TO)) metadata.set(REPLY_TO, msg.reply);
-  if (options.multipleSubjects) metadata.set(SUBJECT_METADATA, msg.subject);
-  if (options.sourceMetadata) {
-    metadata.set(SOURCE_SUBJECT, msg.subject);
-    if (info) metadata.set(`${SOURCE_PREFIX}nats_stream_sequence`, `${info.sequence}`);
-  }
-  return new Message(msg.data, metadata, messageId(metadata, info));
+/** Converts a core NATS message. */
+export function toMessage(msg: Msg, options: ReadOptions): Message {
+  const metadata = options.codec.decode(rawOf(msg));
+  if (msg.reply && !metadata.has(REPLY_TO)) metadata.set(REPLY_TO, msg.reply);
+  addSubject(metadata, msg.subject, options);
+  return new Message(msg.data, metadata, messageId(metadata, undefined));
 }
 
-function messageId(metadata: Metadata, info: DeliveryInfo | undefined): MessageId {
+/** Converts a message of a stream. Its headers are decoded when its metadata or its id is first read. */
+export function toStreamMessage(
+  raw: RawMessage,
+  origin: Pick<Msg, "subject">,
+  options: ReadOptions,
+  info: DeliveryInfo,
+): Message {
+  const subject = options.multipleSubjects || options.sourceMetadata ? origin.subject : "";
+  return Message.in(new StreamParts(raw, subject, options, info), 0);
+}
+
+/** The parts of one message of a stream. */
+class StreamParts implements RawMessage {
+  readonly bytes: Uint8Array;
+  readonly headerBytes: number;
+  readonly sequence: number;
+  readonly storedAt: bigint;
+  private readonly subject: string;
+  private readonly options: ReadOptions;
+  private decoded: Metadata | undefined;
+
+  constructor({ bytes, headerBytes }: RawMessage, subject: string, options: ReadOptions, info: DeliveryInfo) {
+    this.bytes = bytes;
+    this.headerBytes = headerBytes;
+    this.sequence = info.sequence;
+    this.storedAt = info.storedAt;
+    this.subject = subject;
+    this.options = options;
+  }
+
+  payload(): Uint8Array {
+    return this.headerBytes > 0 ? this.bytes.subarray(this.headerBytes) : this.bytes;
+  }
+
+  id(): MessageId {
+    return messageId(this.metadata(), this);
+  }
+
+  metadata(): Metadata {
+    if (this.decoded) return this.decoded;
+
+    const metadata = this.options.codec.decode(this);
+    addSubject(metadata, this.subject, this.options);
+    if (this.options.sourceMetadata) metadata.set(`${SOURCE_PREFIX}nats_stream_sequence`, `${this.sequence}`);
+    return (this.decoded = metadata);
+  }
+}
+
+function addSubject(metadata: Map<string, string>, subject: string, options: ReadOptions): void {
+  if (options.multipleSubjects) metadata.set(SUBJECT_METADATA, subject);
+  if (options.sourceMetadata) metadata.set(SOURCE_SUBJECT, subject);
+}
+
+type StoredPlace = Pick<DeliveryInfo, "sequence" | "storedAt">;
+
+function messageId(metadata: Metadata, info: StoredPlace | undefined): MessageId {
   const own = metadata.get(ID_HEADER);
   if (own && HEX_ID.test(own)) return hyphenate(own.toLowerCase());
   if (info) return storedId(info);
@@ -245,7 +313,7 @@ const idBytes = new Uint8Array(16);
 const idWords = new DataView(idBytes.buffer);
 
 /** Combines the storage time and the sequence. The sequence alone repeats in other streams and in a recreated stream. */
-function storedId({ storedAt, sequence }: DeliveryInfo): MessageId {
+function storedId({ storedAt, sequence }: StoredPlace): MessageId {
   idWords.setBigUint64(0, storedAt);
   idWords.setBigUint64(8, BigInt(sequence));
   return idFromBytes(idBytes);

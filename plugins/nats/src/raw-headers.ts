@@ -1,4 +1,4 @@
-// The only use of private APIs of nats.js. Its header class replaces invalid UTF-8, and throws for the whole block if one
+// Uses private APIs of nats.js. Its header class replaces invalid UTF-8, and throws for the whole block if one
 // name is invalid. "preserves header bytes" in copy.integration.test.ts fails if an upgrade changes these APIs.
 import { asBuffer } from "@mqb/sdk";
 import type { Msg, MsgHdrs } from "nats";
@@ -6,12 +6,23 @@ import type { Msg, MsgHdrs } from "nats";
 /** Header values by name, with one character per byte, in an object without a prototype. */
 export type HeaderRecord = Record<string, string[]>;
 
-/** Returns the names and values of a received message, with one character per byte. */
-export function readRawHeaders(msg: Msg): [name: string, value: string][] {
+/** The bytes of a received message. They take much less memory than a `Msg`. */
+export interface RawMessage {
+  /** The header block, followed by the payload. */
+  readonly bytes: Uint8Array;
+  readonly headerBytes: number;
+}
+
+export function rawOf(msg: Msg): RawMessage {
   const { _msg, _rdata } = msg as unknown as { _msg: { hdr: number }; _rdata: Uint8Array };
-  if (_msg.hdr <= 0) return [];
+  return { bytes: _rdata, headerBytes: Math.max(_msg.hdr, 0) };
+}
+
+/** Returns the names and values of a received message, with one character per byte. */
+export function readRawHeaders({ bytes, headerBytes }: RawMessage): [name: string, value: string][] {
+  if (headerBytes === 0) return [];
   const headers: [string, string][] = [];
-  const block = asBuffer(_rdata).toString("latin1", 0, _msg.hdr);
+  const block = asBuffer(bytes).toString("latin1", 0, headerBytes);
   // The first line has the version and the status.
   for (let end = block.indexOf("\r\n"); end >= 0; ) {
     const start = end + 2;
@@ -21,11 +32,6 @@ export function readRawHeaders(msg: Msg): [name: string, value: string][] {
     if (colon > 0) headers.push([line.slice(0, colon), trimBlanks(line.slice(colon + 1))]);
   }
   return headers;
-}
-
-/** Creates a message from the header block and payload that a stream stores. Only its content can be read. */
-export function storedMsg(subject: string, headers: Buffer, data: Buffer): Msg {
-  return { subject, data, _msg: { hdr: headers.length }, _rdata: headers } as unknown as Msg;
 }
 
 /** Returns the `headers` option of `publish`, which calls only `encode`. */

@@ -3,7 +3,7 @@
 import { encodeErrorReply, ERROR_REPLIES, type ErrorReply, type Message } from "@mqb/sdk";
 import type { Msg } from "nats";
 import { toBytes, toText } from "./convert.ts";
-import { type HeaderRecord, readRawHeaders } from "./raw-headers.ts";
+import { type HeaderRecord, rawOf, readRawHeaders } from "./raw-headers.ts";
 
 const DESCRIPTION = "Nats-Service-Error";
 const STATUS = "Nats-Service-Error-Code";
@@ -26,7 +26,7 @@ export function fromServiceError(response: Msg, { metadata }: Message): Message 
   if (!metadata.has(STATUS) && !metadata.has(DESCRIPTION)) return undefined;
 
   // The metadata also has packed headers, which a responder may have echoed from the request.
-  const headers = new Map(readRawHeaders(response));
+  const headers = new Map(readRawHeaders(rawOf(response)));
   if (!headers.has(STATUS) && !headers.has(DESCRIPTION)) return undefined;
 
   const code = headers.get(STATUS) || "500";

@@ -27,6 +27,7 @@ import type { NatsClient } from "./client.ts";
 import { DEFAULTS, type NatsConfig, required } from "./config.ts";
 import { DEDUP_HEADER, HeaderCodec, ID_HEADER, messageSize, originalSubject, quote, statusOf } from "./convert.ts";
 import { classifyPublishError, natsErrors, permissionDenied } from "./errors.ts";
+import { rawOf } from "./raw-headers.ts";
 import { MAX_IN_FLIGHT, type Outgoing, publish, Requests } from "./requests.ts";
 import { fromServiceError } from "./service-error.ts";
 import { DENIED, Streams, unlessDenied } from "./streams.ts";
@@ -208,7 +209,7 @@ function withSubjectCheck(inner: Publisher, pattern: string, config: NatsConfig)
 }
 
 function toReply(response: Msg, codec: HeaderCodec, id: MessageId): Message {
-  const reply = new Message(response.data, codec.decode(response), id);
+  const reply = new Message(response.data, codec.decode(rawOf(response)), id);
   return decodeErrorReply(reply) ? reply : (fromServiceError(response, reply) ?? reply);
 }
 

@@ -1,5 +1,4 @@
 import { fakeContext } from "@mqb/testkit";
-import type { Msg } from "nats";
 import { describe, expect, it } from "vitest";
 import { deliveryInfo, HeaderCodec, messageSize } from "../src/convert.ts";
 import { toRawHeaders } from "../src/raw-headers.ts";
@@ -10,7 +9,7 @@ function setup() {
   const encode = (metadata: Record<string, string>) => ({ ...codec.encode(new Map(Object.entries(metadata))) });
   const decode = (...lines: string[]) => {
     const block = Buffer.from(`NATS/1.0\r\n${lines.join("\r\n")}\r\n\r\n`, "latin1");
-    return Object.fromEntries(codec.decode({ _msg: { hdr: block.length }, _rdata: block } as unknown as Msg));
+    return Object.fromEntries(codec.decode({ bytes: block, headerBytes: block.length }));
   };
   return { encode, decode, warnings: () => context.log.at("warn") };
 }
@@ -83,15 +82,16 @@ describe("decoding headers", () => {
   });
 });
 
-it.each(["$JS.ACK.s.c.2.7.9.1700000000123456789.5", "$JS.ACK._.hash.s.c.2.7.9.1700000000123456789.5.token"])(
-  "parses the ack subject %s",
-  (subject) => {
-    expect(deliveryInfo(subject)).toEqual({
-      deliveries: 2,
-      sequence: 7,
-      consumerSequence: 9,
-      storedAt: 1700000000123456789n,
-      pending: 5,
-    });
-  },
-);
+it.each([
+  "$JS.ACK.s.c.2.7.9.1700000000123456789.5",
+  "$JS.ACK.hub.hash.1.2.2.7.9.1700000000123456789.5",
+  "$JS.ACK._.hash.s.c.2.7.9.1700000000123456789.5.token",
+])("parses the ack subject %s", (subject) => {
+  expect(deliveryInfo(subject)).toEqual({
+    deliveries: 2,
+    sequence: 7,
+    consumerSequence: 9,
+    storedAt: 1700000000123456789n,
+    pending: 5,
+  });
+});

@@ -3,8 +3,7 @@ import { parseTimestamp, readBase64 } from "@mqb/sdk/tables";
 import type { ConsumerInfo, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { type NatsConfig, required } from "../config.ts";
-import { type DeliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
-import { storedMsg } from "../raw-headers.ts";
+import { type DeliveryInfo, HeaderCodec, type ReadOptions, toStreamMessage } from "../convert.ts";
 import type { Streams } from "../streams.ts";
 import { ALL_SUBJECTS, durableName } from "../subjects.ts";
 import { filtersOf, hasMultipleSubjects } from "./consumers.ts";
@@ -87,7 +86,7 @@ export function fromStored({ subject, seq, hdrs = "", data = "", time }: Stored,
   const [headers, payload] = [readBase64(hdrs), readBase64(data)];
   if (!headers || !payload) throw new Error(`the server returned the message ${seq} in a form that is not Base64`);
 
-  const msg = storedMsg(subject, headers, payload);
+  const raw = { bytes: Buffer.concat([headers, payload]), headerBytes: headers.length };
   const info = { deliveries: 1, sequence: seq, storedAt: parseTimestamp(time, 9), pending: 0 };
-  return { ...info, message: toMessage(msg, options, info) };
+  return { ...info, message: toStreamMessage(raw, { subject }, options, info) };
 }

@@ -2,8 +2,10 @@ import { type ConnectorContext, errors, type Message, Notifier, orAborted, type 
 import type { ConsumerInfo, Msg, StreamInfo } from "nats";
 import type { NatsClient } from "../client.ts";
 import { DEFAULTS, type NatsConfig } from "../config.ts";
-import { deliveryInfo, HeaderCodec, type ReadOptions, toMessage } from "../convert.ts";
+import { deliveryInfo, HeaderCodec, type ReadOptions, toStreamMessage } from "../convert.ts";
 import { natsErrors, permissionDenied } from "../errors.ts";
+import { rawOf } from "../raw-headers.ts";
+import { publishToAll } from "../raw-publish.ts";
 import { type Streams, unlessDenied } from "../streams.ts";
 import { fromStored, type StreamMessage } from "./browser.ts";
 import { EphemeralPosition, hasMultipleSubjects, openDurable } from "./consumers.ts";
@@ -138,7 +140,7 @@ class StreamPoller implements Poller<Received> {
       multipleSubjects: hasMultipleSubjects(consumer.config),
     };
     this.replier = new Replier(context, codec);
-    this.puller = new Puller(context, consumer, (msg) => this.accept(msg));
+    this.puller = new Puller(context, consumer, (msg, receivedAt) => this.accept(msg, receivedAt));
     if (end !== Infinity) {
       this.reachedEnd = consumer.delivered.stream_seq >= end;
       this.limitRequests(consumer.num_pending, consumer.delivered.stream_seq);
@@ -249,7 +251,9 @@ class StreamPoller implements Poller<Received> {
   private async sendAcks(items: readonly Received[], body: string): Promise<void> {
     const { client } = this.context;
     const last = this.end === Infinity ? undefined : items.at(-1);
-    for (const item of items) if (item !== last) this.respond(item, body);
+    const subjects: string[] = [];
+    for (const item of items) if (item !== last && item.ackSubject) subjects.push(item.ackSubject);
+    publishToAll(client.connection, subjects, body);
     if (!last?.ackSubject) return client.flush();
     const response = client.connection.request(last.ackSubject, body || undefined, { timeout: ACK_TIMEOUT_MS });
     await orAborted(response, client.closed);
@@ -326,11 +330,10 @@ class StreamPoller implements Poller<Received> {
     state.orphans = state.orphans.filter((item) => this.isLastDelivery(item));
   }
 
-  private accept(msg: Msg): Received | undefined {
+  private accept(msg: Msg, receivedAt: number): Received | undefined {
     const ackSubject = msg.reply!;
     const info = deliveryInfo(ackSubject);
     const { deliveries, sequence, storedAt, pending } = info;
-    const receivedAt = this.context.clock.monotonic();
     this.pendingMessages?.onDelivery(info, info.consumerSequence);
     this.state.gaps?.onDelivery(info);
 
@@ -345,7 +348,7 @@ class StreamPoller implements Poller<Received> {
       return undefined;
     }
 
-    const message = toMessage(msg, this.readOptions, info);
+    const message = toStreamMessage(rawOf(msg), msg, this.readOptions, info);
     const item = { deliveries, sequence, storedAt, pending, ackSubject, receivedAt, message };
     this.pending = pending;
     this.reachedEnd ||= sequence >= this.end;

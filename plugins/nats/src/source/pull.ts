@@ -2,6 +2,7 @@ import { type ConnectorContext, errors, Notifier } from "@mqb/sdk";
 import type { ConsumerInfo, Msg, Subscription } from "nats";
 import type { NatsClient } from "../client.ts";
 import { statusOf } from "../convert.ts";
+import { rawOf } from "../raw-headers.ts";
 
 const EXPIRES_NANOS = 30e9;
 const HEARTBEAT_NANOS = 5e9;
@@ -37,7 +38,7 @@ export class Puller<Item> {
   constructor(
     context: ConnectorContext<unknown, NatsClient>,
     consumer: ConsumerInfo,
-    accept: (msg: Msg) => Item | undefined,
+    accept: (msg: Msg, receivedAt: number) => Item | undefined,
   ) {
     const { client, clock } = context;
     this.context = context;
@@ -52,9 +53,9 @@ export class Puller<Item> {
           this.lastActivity = clock.monotonic();
           if (!msg.reply) return this.onStatus(msg);
           this.outstanding = Math.max(0, this.outstanding - 1);
-          const item = accept(msg);
+          const item = accept(msg, this.lastActivity);
           if (item === undefined) this.changed.notify();
-          else this.add(item, msg.data.length);
+          else this.add(item, rawOf(msg).bytes.length);
         } catch (cause) {
           this.fail(cause);
         }
