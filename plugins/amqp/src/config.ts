@@ -108,6 +108,11 @@ const options = z.strictObject({
     description: "The maximum number of unacknowledged messages, which also limits the size of a batch.",
     "x-mqb-side": "input",
   }),
+  max_prefetch_count: field(integer(1, 65_535), 1, {
+    description:
+      "If this is above `prefetch_count`, the only consumer of a queue raises its prefetch up to it, to about as many messages as the route finishes in a second, and to 16 MiB of them.",
+    "x-mqb-side": "input",
+  }),
   source_metadata: field(z.boolean(), false, {
     description: "Add the exchange, routing key and delivery details as `mqb.src.amqp_*` metadata.",
     "x-mqb-side": "input",

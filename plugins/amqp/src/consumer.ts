@@ -151,6 +151,7 @@ export const consumer = pushSource<Config, Client, ConsumeMessage>({
       },
       async ack(deliveries) {
         window.onAck(deliveries.length, ackTimeoutMs);
+        window.fit(deliveries, unacked);
         await beforeSettling();
         for (const { fields } of deliveries) unacked.delete(fields.deliveryTag);
         const [oldest = Infinity] = unacked;

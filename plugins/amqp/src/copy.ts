@@ -11,6 +11,7 @@ import {
 import { ANY_QUEUE_OFFSETS } from "./config.ts";
 
 const target = "amqp";
+const MAX_PREFETCH_COUNT = 2048;
 const NAME_HINT = "add ?queue=NAME or ?exchange=NAME; the path of the URL is the virtual host";
 
 export const examples: readonly Example[] = [
@@ -73,6 +74,7 @@ function queue(written: RawConfig, { peek, last, filtered, route }: CopyRequest)
     config: {
       no_declare_queue: !binds && written["arguments"] == null,
       stream_offset: "first",
+      ...(written["prefetch_count"] == null && { max_prefetch_count: MAX_PREFETCH_COUNT }),
       ...(selective && { selective }),
       ...written,
       ...(peek && { peek }),

@@ -2,6 +2,7 @@ import { type ConnectorContext, freshId, type Inbox, sessionKey } from "@mqb/sdk
 import type { Channel, ConsumeMessage } from "amqplib";
 import type { Client } from "./client.ts";
 import type { Config } from "./config.ts";
+import { PrefetchAdvisor } from "./prefetch-advisor.ts";
 import { returnCount } from "./redelivery.ts";
 import { QUEUE_TYPE } from "./topology.ts";
 
@@ -44,6 +45,11 @@ export class PrefetchWindow {
   /** Measures the route's pace while the limit is reduced. */
   private pace: { acks: number; readonly since: number } | undefined;
 
+  /** The limit, unless it is reduced. */
+  private size: number;
+  /** Unset if the size is fixed. */
+  private advisor: PrefetchAdvisor | undefined;
+
   /** @param inbox Gets `null` if the broker cancels the consumer. */
   constructor(
     channel: Channel,
@@ -57,13 +63,15 @@ export class PrefetchWindow {
     this.inbox = inbox;
     this.baseTag = context.config.subscribe_mode ? `mq-bridge_sub_${freshId()}` : "mq-bridge_amqp_consumer";
     this.activeTag = this.baseTag;
+    const { prefetch_count: least, max_prefetch_count: most } = context.config;
+    this.size = least;
+    if (most > least) this.advisor = new PrefetchAdvisor(least, most, context.clock);
     channel.on("close", () => this.stop());
   }
 
   /** The limit after probing. */
   get limit(): number {
-    const { session, config } = this.context;
-    return session.get(REDUCED_PREFETCH) ?? config.prefetch_count;
+    return this.context.session.get(REDUCED_PREFETCH) ?? this.size;
   }
 
   get isStopped(): boolean {
@@ -116,7 +124,8 @@ export class PrefetchWindow {
 
   /** Halves the limit of the next channel, because the route did not finish this many messages within the consumer timeout. */
   reduce(): void {
-    this.context.session.set(REDUCED_PREFETCH, Math.ceil(this.limit / 2));
+    const { session, config } = this.context;
+    session.set(REDUCED_PREFETCH, Math.ceil(Math.min(this.limit, config.prefetch_count) / 2));
   }
 
   /** Restores a reduced limit once the route acks a full window in half of the consumer timeout, as it does after an outage. */
@@ -132,6 +141,22 @@ export class PrefetchWindow {
     session.delete(REDUCED_PREFETCH);
     // Replacing a single active consumer would activate a standby while this one still has messages.
     if (!this.context.keepsOrder) this.replace();
+  }
+
+  /**
+   * Adapts the limit to the route's pace and the size of the messages. Call it before `finished` are acked. It replaces only
+   * a consumer whose window is full, because that one gets no message that could overtake those of its successor.
+   * @param unacked The delivery tags of the channel, in ascending order.
+   */
+  fit(finished: readonly ConsumeMessage[], unacked: ReadonlySet<number>): void {
+    const size = this.advisor?.onAck(finished) ?? this.size;
+    const isDue = (): boolean => {
+      if (size < 2 * this.size && size > this.size / 2) return false;
+      const [oldest = 0] = unacked;
+      const isFull = unacked.size >= this.size && oldest > this.lastReplacedTag;
+      return isFull && this.state === "open" && !this.holdsProbe && !this.context.session.has(REDUCED_PREFETCH);
+    };
+    if (isDue()) this.replaced = this.replaced.then(() => this.resize(size, isDue)).catch(this.inbox.fail);
   }
 
   /** Resolves when no further message arrives. */
@@ -152,15 +177,40 @@ export class PrefetchWindow {
     this.received = 0;
     const startSuccessor = async (): Promise<void> => {
       if (this.isStopped) return;
-      const previous = this.activeTag;
-      this.activeTag = `${this.baseTag}_${++this.successors}`;
-      // In this order, because an auto-delete queue is deleted with its last consumer.
-      await this.consume(this.limit);
+      const previous = await this.addSuccessor(this.limit);
       if (previous === this.baseTag && (await this.couldBeOvertaken())) this.lingeringTag = previous;
       else await this.channel.cancel(previous);
       this.lastReplacedTag = this.lastTag;
     };
     this.replaced = this.replaced.then(startSuccessor).catch(this.inbox.fail);
+  }
+
+  /** Returns the tag of the previous consumer. It is canceled later, because an auto-delete queue ends with its last one. */
+  private async addSuccessor(limit: number): Promise<string> {
+    const previous = this.activeTag;
+    this.activeTag = `${this.baseTag}_${++this.successors}`;
+    await this.consume(limit);
+    return previous;
+  }
+
+  /** The size stays as it is on a shared queue, where a larger one would starve the others, and a standby could take over. */
+  private async resize(size: number, isDue: () => boolean): Promise<void> {
+    if (!isDue()) return;
+    if (!(await this.hasConsumers(1))) this.advisor = undefined;
+    if (!this.advisor || !isDue()) return;
+
+    this.received = 0;
+    const previous = await this.addSuccessor(size);
+    if (await this.hasConsumers(2)) {
+      this.size = size;
+      await this.channel.cancel(previous);
+    } else {
+      await this.channel.cancel(this.activeTag);
+      this.activeTag = previous;
+      this.received += this.size;
+      this.advisor = undefined;
+    }
+    this.lastReplacedTag = this.lastTag;
   }
 
   private onProbe(delivery: ConsumeMessage): void {
@@ -173,10 +223,12 @@ export class PrefetchWindow {
 
   private async couldBeOvertaken(): Promise<boolean> {
     if (!this.context.keepsOrder || !this.holdsProbe) return false;
+    return !(await this.hasConsumers(2));
+  }
 
-    // A classic queue counts its standbys. A quorum queue counts none, not even the successor, so there may be others.
-    const ownConsumers = 2;
-    return (await this.channel.checkQueue(this.queue)).consumerCount !== ownConsumers;
+  /** A classic queue counts its standbys. A quorum queue counts none, not even a successor, so there may be others. */
+  private async hasConsumers(count: number): Promise<boolean> {
+    return (await this.channel.checkQueue(this.queue)).consumerCount === count;
   }
 
   private async cancelLingering(): Promise<void> {

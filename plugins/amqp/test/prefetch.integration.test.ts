@@ -9,8 +9,8 @@ const BODIES = Array.from({ length: 30 }, (_, index) => String(index));
 const readyIn = async (queue: string) =>
   (await withChannel((channel) => channel.queueDeclare(queue, { passive: true }))).messageCount;
 
-async function open(queue: string, context: OpenContext): Promise<Consumer> {
-  const consumer = await endpoint.input!.open(parse({ queue, prefetch_count: 8 }), context);
+async function open(queue: string, context: OpenContext, options = {}): Promise<Consumer> {
+  const consumer = await endpoint.input!.open(parse({ queue, prefetch_count: 8, ...options }), context);
   onTestFinished(async () => {
     await consumer.close();
     await disposeSession(context.session);
@@ -54,6 +54,58 @@ it("halves the prefetch after a consumer timeout, until the route is fast again"
 
   for (let acks = 0; acks < 9; acks++) await (await consumer.receive(1, context.signal)).commit();
   await expect.poll(() => readyIn(queue)).toBeLessThanOrEqual(BODIES.length - 9 - 8);
+});
+
+describe("max_prefetch_count", () => {
+  const MANY = Array.from({ length: 400 }, (_, index) => String(index));
+  const SINGLE_ACTIVE = { "x-single-active-consumer": true };
+
+  /** `step` finishes one full window, which takes `ms`. `window` is the number of messages that then wait. */
+  async function setUp(args: object, hasOther = false) {
+    const queue = await createQueue(args, MANY);
+    const context = fakeContext();
+    const consumer = await open(queue, context, { max_prefetch_count: 32, no_declare_queue: true });
+    const received: string[] = [];
+    let held = 0;
+
+    async function window(): Promise<number> {
+      for (let last = -1, ready = await readyIn(queue); ; last = ready, ready = await readyIn(queue))
+        if (ready === last) return MANY.length - received.length - held - ready;
+    }
+    async function step(ms: number): Promise<void> {
+      await window();
+      const { batch, commit } = await consumer.receive(100, context.signal);
+      received.push(...Array.from(batch, (message) => message.text()));
+      await context.clock.advance(ms);
+      await commit();
+    }
+
+    await step(0);
+    if (hasOther) {
+      const before = await window();
+      await open(queue, fakeContext(), { no_declare_queue: true });
+      held = (await window()) - before;
+    }
+    return { step, window, received };
+  }
+
+  it.each([{}, QUORUM])("follows the pace of the route, and keeps the order %j", async (args) => {
+    const { step, window, received } = await setUp(args);
+    for (let i = 0; i < 3; i++) await step(100);
+    await expect.poll(window).toBe(32);
+    for (let i = 0; i < 3; i++) await step(10_000);
+    await expect.poll(window).toBe(8);
+    expect(received).toEqual(MANY.slice(0, received.length));
+  });
+
+  it.each([{}, QUORUM, SINGLE_ACTIVE, { ...QUORUM, ...SINGLE_ACTIVE }])(
+    "has no effect beside another consumer or a standby %j",
+    async (args) => {
+      const { step, window } = await setUp(args, true);
+      for (let i = 0; i < 4; i++) await step(100);
+      await expect.poll(window).toBe(8);
+    },
+  );
 });
 
 describe.each([{}, QUORUM])("a route that keeps the order of the queue %j", (args) => {
