@@ -55,6 +55,46 @@ describe("canonical envelopes", () => {
   });
 });
 
+describe("the metadata of an envelope", () => {
+  /** Each with its pairs, or `undefined` if it makes the record no envelope. */
+  const OBJECTS: [json: string, pairs: string[] | undefined][] = [
+    ["{}", []],
+    ['{"a":"1"}', ["a", "1"]],
+    ['{"a":"12"}', ["a", "12"]],
+    ['{"a":"1","b":"2"}', ["a", "1", "b", "2"]],
+    ['{ "a" : "1" , "b" : "3" }', ["a", "1", "b", "3"]],
+    ['{"2":"a","1":"b","2":"c"}', ["2", "c", "1", "b"]],
+    ['{"a":"1\\"","ö":"{\\u00fc"}', ["a", '1"', "ö", "{ü"]],
+    ['{"a":"1","b":2}', undefined],
+    ['{"a":"1",}', undefined],
+    ['{"a":"1","b"}', undefined],
+    ['{"a","1"}', undefined],
+    ['{"a":"1""b":"2"}', undefined],
+    ['{"a":"\\ud800"}', undefined],
+    ['{"a":"\\x"}', undefined],
+    ['{"a":"\t"}', undefined],
+  ];
+  const LAYOUTS = {
+    last: (json: string) => `{"message_id":"${ID}","payload":"x","metadata":${json}}\n`,
+    first: (json: string) => `{"metadata":${json},"message_id":"${ID}","payload":"x"}\n`,
+  };
+
+  it.each(Object.entries(LAYOUTS))("does not depend on the records before it, as the %s member", (_, line) => {
+    const sequence = OBJECTS.flatMap((before) => OBJECTS.flatMap((object) => [before, object]));
+    const messages = decodeAll(sequence.map(([json]) => line(json)).join(""), { format: "normal" }).flatMap(
+      ({ batch }) => [...batch],
+    );
+
+    const decoded = messages.map((message) => (message.text() === "x" ? [...message.metadata].flat() : undefined));
+    expect(decoded).toEqual(sequence.map(([, pairs]) => pairs));
+  });
+
+  it("must be UTF-8", () => {
+    const record = Buffer.from(LAYOUTS.last('{"a":"\xff"}'), "latin1");
+    expect(decodeAll(record, { format: "normal" })[0]!.batch.payload(0)).toEqual(record.subarray(0, -1));
+  });
+});
+
 describe("non-canonical envelopes", () => {
   it("may have spaces and another order", () => {
     const line = `  {"metadata": {"k": "v"}, "payload" : "x" , "message_id" : "${ID}"} `;

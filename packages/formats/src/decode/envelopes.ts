@@ -3,6 +3,7 @@ import { idFromText, type MessageId, type Metadata, NO_METADATA } from "@mqb/cor
 import { type SlabFields, slabBatch } from "@mqb/core/unstable";
 import { decodeBase64, type SplitSlab, unescapeJsonStrings } from "@mqb/kernel";
 import { BASE64_AT, CanonicalReader, canonicalId, copyId, isUuid, VALUE_AT } from "../envelope/canonical.ts";
+import { MetadataReader } from "../envelope/metadata.ts";
 import { type EnvelopeFormat, type NonEnvelopeReason, type ParsedEnvelope, parseEnvelope } from "../envelope/parse.ts";
 import { isJson, jsonStack } from "../json/scan.ts";
 import type { DecodedBatch, DecoderOptions, Stamp } from "./decoder.ts";
@@ -16,7 +17,8 @@ const EMPTY = Buffer.alloc(0);
  */
 export class EnvelopeDecoder extends LineDecoder {
   private readonly format: EnvelopeFormat;
-  private readonly canonical = new CanonicalReader();
+  private readonly metadataReader = new MetadataReader();
+  private readonly canonical = new CanonicalReader(this.metadataReader);
   private readonly onNonEnvelope: DecoderOptions["onNonEnvelope"];
   private readonly reported = new Set<NonEnvelopeReason>();
 
@@ -130,7 +132,7 @@ export class EnvelopeDecoder extends LineDecoder {
     let at = pieces.length === 0 ? 0 : payloads.length;
     for (const index of slow.sort((a, b) => a - b)) {
       const record = lines.bytes.subarray(lines.starts[index]!, lines.ends[index]!);
-      const envelope = parseEnvelope(record, this.format);
+      const envelope = parseEnvelope(record, this.format, this.metadataReader);
       const isNonEnvelope = typeof envelope === "string";
       if (isNonEnvelope) this.report(envelope, lines.offsetAfter(index));
       const payload = isNonEnvelope ? record : envelope.payload;

@@ -1,6 +1,6 @@
 import type { MessageId, Metadata } from "@mqb/core/plugin";
 import { NO_METADATA } from "@mqb/core/plugin";
-import { readMetadata } from "./parse.ts";
+import type { MetadataReader } from "./metadata.ts";
 
 const HEAD = Buffer.from('{"message_id":"');
 const ID_LENGTH = 36;
@@ -24,9 +24,13 @@ export class CanonicalReader {
   /** The end of the payload value in the last matched record. */
   valueEnd = 0;
   private metadata: Metadata = NO_METADATA;
-  /** Caches the last metadata object, because adjacent records usually share it. */
-  private lastText: Buffer = Buffer.alloc(0);
-  private lastMetadata: Metadata = NO_METADATA;
+  /** The length of the last metadata object. That of the next record is often the same. */
+  private lastLength = 0;
+  private readonly reader: MetadataReader;
+
+  constructor(reader: MetadataReader) {
+    this.reader = reader;
+  }
 
   /** Whether `bytes[start .. end)` is canonical. The payload value is not inspected. */
   match(bytes: Buffer, start: number, end: number): boolean {
@@ -57,33 +61,25 @@ export class CanonicalReader {
   }
 
   private matchMetadata(bytes: Buffer, value: number, end: number): boolean {
-    const last = this.lastText;
-    const from = end - 1 - last.length;
-    if (last.length > 0 && from > value && endsWith(bytes, end - 1, last) && this.isMember(bytes, value, from)) {
-      this.metadata = this.lastMetadata;
-      return true;
-    }
     // Find the opening brace after `"metadata":`. Strings cannot contain this sequence with unescaped quotes.
-    for (let at = end - 2; at > value; at--) {
-      if (bytes[at] !== 123 || !this.isMember(bytes, value, at)) continue;
-      return this.cacheMetadata(bytes.subarray(at, end - 1));
+    let brace = end - 1 - this.lastLength;
+    if (!this.isMember(bytes, value, brace)) {
+      brace = end - 1;
+      do brace = bytes.lastIndexOf(123, brace - 1);
+      while (brace > value && !this.isMember(bytes, value, brace));
     }
-    return false;
+
+    const metadata = brace > value ? this.reader.read(bytes, brace, end - 1) : undefined;
+    if (!metadata) return false;
+    this.lastLength = end - 1 - brace;
+    this.metadata = metadata;
+    return true;
   }
 
   private isMember(bytes: Buffer, value: number, brace: number): boolean {
     const start = brace + 1 - METADATA.length;
     if (start <= value || !endsWith(bytes, brace + 1, METADATA)) return false;
     this.valueEnd = start;
-    return true;
-  }
-
-  private cacheMetadata(object: Buffer): boolean {
-    if (!isPlainPairs(object)) return false;
-    const metadata = readMetadata(object)!;
-    this.lastText = Buffer.from(object);
-    this.lastMetadata = metadata.size > 0 ? metadata : NO_METADATA;
-    this.metadata = this.lastMetadata;
     return true;
   }
 }
@@ -105,25 +101,6 @@ export function isUuid(bytes: Buffer, start: number): boolean {
   let hyphens = 0;
   for (let i = 0; i < ID_LENGTH; i++) if (bytes[id + i] === 45) hyphens++;
   return hyphens === 4;
-}
-
-/** `{"k":"v",...}` of printable ASCII without escapes. */
-function isPlainPairs(object: Buffer): boolean {
-  let quotes = 0;
-  for (let at = 1; at < object.length - 1; at++) {
-    const byte = object[at]!;
-    if (byte < 32 || byte > 126 || byte === 92) return false;
-    if (byte === 34) {
-      // Strings must be separated by alternating `:` and `,`.
-      if (quotes > 0 && quotes % 2 === 0) {
-        const separator = quotes % 4 === 2 ? 58 : 44;
-        if (object[at - 1] !== separator || object[at - 2] !== 34) return false;
-      }
-      quotes++;
-    }
-  }
-  if (quotes === 0) return object.length === 2;
-  return quotes % 4 === 0 && object[1] === 34 && object[object.length - 2] === 34;
 }
 
 function endsWith(bytes: Buffer, end: number, suffix: Buffer): boolean {

@@ -1,10 +1,11 @@
 import { isUtf8 } from "node:buffer";
-import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA, SOURCE_PREFIX } from "@mqb/core/plugin";
-import { keyCountError, readByteArray, tryParseJson } from "@mqb/json";
+import { idFromBigInt, idFromText, type MessageId, type Metadata, NO_METADATA } from "@mqb/core/plugin";
+import { readByteArray, tryParseJson } from "@mqb/json";
 import { readBase64 } from "@mqb/sdk/tables";
 import { PAYLOAD_BYTES } from "../format.ts";
 import { hasLoneSurrogate, parseString, rewriteJson } from "../json/compact.ts";
 import { isJson, skipSpace, skipString, skipValue } from "../json/scan.ts";
+import type { MetadataReader } from "./metadata.ts";
 
 export type EnvelopeFormat = "normal" | "json" | "text";
 
@@ -25,16 +26,19 @@ interface Members {
 }
 
 /** Parses an envelope in any member order and any form that mq-bridge accepts. */
-export function parseEnvelope(record: Buffer, format: EnvelopeFormat): ParsedEnvelope | NonEnvelopeReason {
+export function parseEnvelope(
+  record: Buffer,
+  format: EnvelopeFormat,
+  reader: MetadataReader,
+): ParsedEnvelope | NonEnvelopeReason {
   if (!isUtf8(record) || !isJson(record, 0, record.length)) return "not_json";
   const members = splitMembers(record);
   if (members?.message_id === undefined) return "not_envelope";
   const id = readId(members.message_id);
-  const metadata = members.metadata === undefined ? new Map<string, string>() : readMetadata(members.metadata);
+  const metadata = members.metadata ? reader.read(members.metadata, 0, members.metadata.length) : NO_METADATA;
   if (id === undefined || metadata === undefined) return "not_envelope";
-  const payload = readPayload(members, format, metadata);
-  if (payload === undefined) return "not_envelope";
-  return { id, payload, metadata: metadata.size > 0 ? metadata : NO_METADATA };
+  const body = readBody(members, format, metadata);
+  return body ? { id, ...body } : "not_envelope";
 }
 
 /** Extracts the envelope members. Returns undefined if the record is not an object, repeats one or has others. */
@@ -75,41 +79,32 @@ function readId(json: Buffer): MessageId | undefined {
   return number < 1n << 64n ? idFromBigInt(number) : undefined;
 }
 
-/** Accepts only string values. Source positions are dropped. */
-export function readMetadata(json: Buffer): Map<string, string> | undefined {
-  if (json[0] !== 123 || keyCountError(json)) return undefined;
-  const pairs = new Map<string, string>();
-  // JSON.parse would hide duplicate keys and reorder integer keys.
-  const end = json.length;
-  let at = skipSpace(json, 1, end);
-  while (json[at] === 34) {
-    const keyEnd = skipString(json, at, end);
-    const from = skipSpace(json, skipSpace(json, keyEnd, end) + 1, end);
-    if (json[from] !== 34) return undefined;
-    const to = skipString(json, from, end);
-    const key = parseString(json.toString("utf8", at, keyEnd));
-    const value = parseString(json.toString("utf8", from, to));
-    if (key === undefined || value === undefined) return undefined;
-    if (!key.startsWith(SOURCE_PREFIX)) pairs.set(key, value);
-    at = skipSpace(json, to, end);
-    if (json[at] === 44) at = skipSpace(json, at + 1, end);
-  }
-  return pairs;
+function readBody(
+  members: Members,
+  format: EnvelopeFormat,
+  metadata: Metadata,
+): Omit<ParsedEnvelope, "id"> | undefined {
+  const { payload: json, payload_base64: base64 } = members;
+  if ((json === undefined) === (base64 === undefined)) return undefined;
+
+  const marked = metadata.get(PAYLOAD_BYTES) === "1";
+  const bytes = json?.[0] === 91 && (marked || format !== "json") ? readByteArray(json) : undefined;
+  if (bytes) return { payload: bytes, metadata: marked ? withoutMark(metadata) : metadata };
+
+  const payload = json ? readPayload(json, format) : readBase64Value(base64!);
+  return payload && { payload, metadata };
 }
 
-function readPayload(members: Members, format: EnvelopeFormat, metadata: Map<string, string>): Buffer | undefined {
-  const { payload, payload_base64: base64 } = members;
-  if ((payload === undefined) === (base64 === undefined)) return undefined;
-  if (base64 !== undefined) return base64[0] === 34 ? readBase64(JSON.parse(base64.toString()) as string) : undefined;
-  const json = payload!;
-  const marked = metadata.get(PAYLOAD_BYTES) === "1";
-  if (json[0] === 91 && (marked || format !== "json")) {
-    const bytes = readByteArray(json);
-    if (bytes !== undefined) {
-      if (marked) metadata.delete(PAYLOAD_BYTES);
-      return bytes;
-    }
-  }
+/** Copies the metadata, because other records can share it. */
+function withoutMark(metadata: Metadata): Metadata {
+  return metadata.size > 1 ? new Map([...metadata].filter(([key]) => key !== PAYLOAD_BYTES)) : NO_METADATA;
+}
+
+function readBase64Value(json: Buffer): Buffer | undefined {
+  return json[0] === 34 ? readBase64(JSON.parse(json.toString()) as string) : undefined;
+}
+
+function readPayload(json: Buffer, format: EnvelopeFormat): Buffer | undefined {
   if (format === "json") return Buffer.from(json);
   if (json[0] === 34) {
     const text = JSON.parse(json.toString()) as string;

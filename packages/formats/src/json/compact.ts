@@ -53,10 +53,8 @@ export function parseString(json: string): string | undefined {
   return hasLoneSurrogate(text) ? undefined : text;
 }
 
-const LONE_SURROGATE = /\p{Surrogate}/u;
-
 export function hasLoneSurrogate(text: string): boolean {
-  return LONE_SURROGATE.test(text);
+  return !text.isWellFormed();
 }
 
 function rewriteNumber(written: string): string {
