@@ -23,6 +23,8 @@ const USER_ONLY_SCHEMES =
  */
 export function userInfos(text: string): UserInfo[] {
   const found: UserInfo[] = [];
+  if (!text.includes("@")) return found;
+
   const userInfo = userInfoReader(text);
   for (let at = text.indexOf("://"), from = 0; at >= 0; at = text.indexOf("://", from)) {
     const scheme = schemeBefore(text, at, from);

@@ -83,6 +83,9 @@ const KNOWN_SECRET = new RegExp(
 
 /** Returns the offsets of well-known tokens, and of the secret part of well-known webhook URLs. */
 export function findTokens(text: string): { readonly from: number; readonly to: number }[] {
+  // `matchAll` copies its pattern, which takes longer than searching a short text.
+  if (!hasToken(text)) return [];
+
   return Array.from(text.matchAll(KNOWN_SECRET), ({ 0: match, 1: webhook, 2: telegram, 3: token, index }) => {
     const to = index + match.length;
     // Punctuation after a URL belongs to the sentence.
