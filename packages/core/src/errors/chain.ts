@@ -1,11 +1,10 @@
-/** Yields an error and then its causes. */
-export function* chain(error: unknown): Generator<object | string> {
-  const seen = new Set<unknown>();
+/** Returns an error and then its causes. */
+export function chain(error: unknown): (object | string)[] {
+  const links: (object | string)[] = [];
   let link = error;
-  while (link !== undefined && link !== null && !seen.has(link)) {
-    seen.add(link);
-    if (typeof link !== "object" && typeof link !== "string") return;
-    yield link;
+  while ((typeof link === "string" || (typeof link === "object" && link !== null)) && !links.includes(link)) {
+    links.push(link);
     link = typeof link === "object" ? (link as { cause?: unknown }).cause : undefined;
   }
+  return links;
 }

@@ -93,17 +93,17 @@ export function kindOf(error: unknown, fallback: ErrorKind): ErrorKind {
 
 /** Returns the first mqb error in the cause chain of `error` that satisfies `predicate`. */
 export function findMqbError(error: unknown, predicate: (error: MqbError) => boolean): MqbError | undefined {
-  return [...chain(error)].filter(isMqbError).find(predicate);
+  return chain(error).filter(isMqbError).find(predicate);
 }
 
 /** The code of the first mqb error in the chain of causes, if any. */
 export function codeOf(error: unknown): string | undefined {
-  return [...chain(error)].find(isMqbError)?.code;
+  return chain(error).find(isMqbError)?.code;
 }
 
 /** Returns whether any error in the cause chain is marked `exhausted`. */
 export function isExhausted(error: unknown): boolean {
-  return [...chain(error)].some((link) => isMqbError(link) && link.exhausted === true);
+  return chain(error).some((link) => isMqbError(link) && link.exhausted === true);
 }
 
 /** The code of the SDK's `errors.NOT_ATTEMPTED`. */
@@ -129,12 +129,17 @@ export function outageOf(error: unknown): MqbError["outage"] {
 
 /** The last error of the cause chain. */
 export function rootCause(error: unknown): unknown {
-  return [...chain(error)].at(-1);
+  return chain(error).at(-1);
 }
 
 /** The longest `retryAfterMs` of an error and its causes, or 0. */
 export function requestedDelay(error: unknown): number {
-  return Math.max(0, ...[...chain(error)].filter(isMqbError).map(({ retryAfterMs = 0 }) => retryAfterMs));
+  return Math.max(
+    0,
+    ...chain(error)
+      .filter(isMqbError)
+      .map(({ retryAfterMs = 0 }) => retryAfterMs),
+  );
 }
 
 /** Joins the messages of the cause chain, omitting duplicates. It names the step in which a message has failed. */

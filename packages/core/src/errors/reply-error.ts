@@ -103,7 +103,7 @@ export function receivedError({ code, message, retryable }: ErrorReply, target: 
 
 /** Finds a `receivedError` inside the errors with which middlewares such as `retry` have wrapped it. */
 export function findReceivedError(error: unknown): ReplyError | undefined {
-  return [...chain(error)].find((link): link is ReplyError => link instanceof ReplyError && !link.replyCode);
+  return chain(error).find((link): link is ReplyError => link instanceof ReplyError && !link.replyCode);
 }
 
 /** The round trip replaces unpaired surrogates, which gRPC cannot encode. */

@@ -117,7 +117,7 @@ export class Advice {
     if (!isInvalid) return `fix the ${step === "handler" ? "handler" : "cause"} and run the copy again`;
 
     // A step's own `on_error` overrides the flag, except that of `--filter`.
-    const isFlag = [...chain(error)].some((link) => typeof link === "object" && stepOf(link) === "--filter");
+    const isFlag = chain(error).some((link) => typeof link === "object" && stepOf(link) === "--filter");
     return onError && !isFlag ? `${SKIP}, give that step the option on_error=drop` : `${SKIP}, pass --on-error drop`;
   }
 }

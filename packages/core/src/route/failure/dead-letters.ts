@@ -10,7 +10,7 @@ import { batchOf } from "../../message/batch.ts";
 import type { Message } from "../../message/message.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
 import { nameMessages } from "./advice.ts";
-import { redeliveryKey, toLetter, toLetterRecord } from "./letter-format.ts";
+import { type RedeliveryKeys, redeliveryKey, redeliveryKeys, toLetter, toLetterRecord } from "./letter-format.ts";
 
 const WARNING_INTERVAL_MS = 10_000;
 /** A letter has up to two keys. */
@@ -63,6 +63,8 @@ export class DeadLetterWriter implements DeadLetters {
   private readonly recent: Map<string, symbol>;
   private readonly self = Symbol();
   private readonly unreported = new Map<RouteStep, Unreported>();
+  /** Yields the oldest key of `recent`. A new iterator would have to skip all the deleted ones first. */
+  private oldest: Iterator<string> | undefined;
   private lastWrite: Promise<unknown> = Promise.resolve();
 
   constructor(publisher: Sink, context: Context, options: DeadLetterOptions) {
@@ -85,15 +87,19 @@ export class DeadLetterWriter implements DeadLetters {
     at = this.context.path,
   ): Promise<readonly Outcome[]> {
     const written = this.lastWrite.then(async () => {
-      const fresh = failures.filter((failure) => !this.isRepeat(failure));
-      const outcomes = fresh.length > 0 ? await this.send(step, at, fresh, signal) : undefined;
-      const results = new Map(fresh.map((failure, index) => [failure, this.settle(failure, outcomes?.[index])]));
-      const saved = fresh.filter((failure) => results.get(failure)?.type === "dead_lettered");
+      const keys = failures.map((failure) => this.keysOf(failure));
+      const isRepeat = keys.map((ofMessage) => this.isRepeat(ofMessage));
+      const fresh = failures.filter((_, index) => !isRepeat[index]);
+      const outcomes = (fresh.length > 0 ? await this.send(step, at, fresh, signal) : undefined)?.values();
+
+      const results = failures.map((failure, index): Outcome => {
+        if (isRepeat[index]) return { type: "dead_lettered", error: failure.error };
+        return this.settle(failure, keys[index]!, outcomes?.next().value);
+      });
+      const saved = failures.filter((_, index) => !isRepeat[index] && results[index]!.type === "dead_lettered");
       for (const failure of saved) this.options.onSaved?.(failure);
       this.report(step, saved);
-      return failures.map(
-        (failure) => results.get(failure) ?? { type: "dead_lettered" as const, error: failure.error },
-      );
+      return results;
     });
     this.lastWrite = written;
     return written;
@@ -113,25 +119,26 @@ export class DeadLetterWriter implements DeadLetters {
    * Whether a message already has a letter. One that gets a new id at each read, like the line of a file, is recognized by its
    * location, and only once per reconnect: a replaced file reuses locations, and its lines need their own letters.
    */
-  private isRepeat(failure: FailedMessage): boolean {
-    if (this.has(failure.message)) return true;
+  private isRepeat({ byId, byLocation }: RedeliveryKeys): boolean {
+    if (this.recent.has(byId)) return true;
 
-    const key = this.locationKey(failure);
-    const writer = key === undefined ? undefined : this.recent.get(key);
-    if (key === undefined || writer === undefined || writer === this.self) return false;
-    this.remember(key);
+    const writer = byLocation === undefined ? undefined : this.recent.get(byLocation);
+    if (byLocation === undefined || writer === undefined || writer === this.self) return false;
+    this.remember(byLocation);
     return true;
   }
 
-  private locationKey({ message, location }: FailedMessage): string | undefined {
+  private keysOf({ message, location }: FailedMessage): RedeliveryKeys {
     const { positions = "none", volatile = [] } = this.context.routeInput ?? {};
-    const isLocated = location !== undefined && positions !== "none" && volatile.includes("id");
-    return isLocated ? redeliveryKey(message, location) : undefined;
+    return redeliveryKeys(message, positions !== "none" && volatile.includes("id") ? location : undefined);
   }
 
   private remember(key: string): void {
     this.recent.set(key, this.self);
-    if (this.recent.size > MAX_RECENT_KEYS) this.recent.delete(this.recent.keys().next().value!);
+    if (this.recent.size <= MAX_RECENT_KEYS) return;
+
+    this.oldest ??= this.recent.keys();
+    this.recent.delete(this.oldest.next().value);
   }
 
   /** Never rejects. */
@@ -168,8 +175,7 @@ export class DeadLetterWriter implements DeadLetters {
     return outcomes;
   }
 
-  private settle(failure: FailedMessage, outcome: Outcome | undefined): Outcome {
-    const { message, error } = failure;
+  private settle({ error }: FailedMessage, keys: RedeliveryKeys, outcome: Outcome | undefined): Outcome {
     const { allowsDiscarding, notWritten } = this.options;
     const isDiscarded = outcome?.type === "filtered" || outcome?.type === "deduplicated";
     if (outcome?.type === "failed" || (isDiscarded && !allowsDiscarding)) {
@@ -178,9 +184,8 @@ export class DeadLetterWriter implements DeadLetters {
       return failed(coreErrors.DEAD_LETTER_FAILED({}, { cause }));
     }
 
-    this.remember(redeliveryKey(message));
-    const key = this.locationKey(failure);
-    if (key !== undefined) this.remember(key);
+    this.remember(keys.byId);
+    if (keys.byLocation !== undefined) this.remember(keys.byLocation);
     return { type: "dead_lettered", error };
   }
 

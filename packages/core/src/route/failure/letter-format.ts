@@ -1,10 +1,10 @@
 import { isUtf8 } from "node:buffer";
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { FailedMessage, Progress, RouteStep } from "../../contract/failures.ts";
 import { stripCredentials } from "../../util/secrets.ts";
 import { describeError, isMqbError, kindOf } from "../../errors/mqb-error.ts";
 import { idFromText } from "../../message/id.ts";
-import { configuredValue, Message, type Metadata, RECEIVED_PREFIX } from "../../message/message.ts";
+import { asBuffer, configuredValue, Message, type Metadata, RECEIVED_PREFIX } from "../../message/message.ts";
 import { SOURCE_PREFIX } from "../../message/origin.ts";
 
 /** The metadata keys of a dead letter. The `mq_bridge.*` keys are shared with mq-bridge. */
@@ -41,6 +41,9 @@ export const DEAD_LETTER = {
 /** The value of `DEAD_LETTER.format` that this release writes. */
 export const LETTER_VERSION = 2;
 
+/** A metadata key with its new value. `undefined` removes it. */
+type Change = [key: string, value: string | undefined];
+
 /** Where and when a letter is written. */
 interface LetterOrigin {
   readonly route: string;
@@ -63,32 +66,32 @@ export function toLetter({ message, error, attempts, location }: FailedMessage, 
   // A target that ignores the case of headers could let a sender's `MQB.DLQ.STEP` replace the real one.
   const lookalikes = [...original.keys()].filter((key) => /^mqb\.dlq\./i.test(key) && key !== DEAD_LETTER.redacted);
 
-  const cleaned = origin.keepsCredentials ? {} : withoutCredentials(original);
-  const ofSource = Object.entries({ ...Object.fromEntries(original), ...cleaned }).filter(isSourceEntry);
+  const cleaned = origin.keepsCredentials ? [] : withoutCredentials(original);
+  const ofSource = [...new Map([...original, ...cleaned])].filter(isSourceEntry);
 
-  const metadata = {
+  const metadata: Change[] = [
     ...cleaned,
-    ...Object.fromEntries(lookalikes.map((key) => [key, undefined])),
-    [DEAD_LETTER.error]: origin.redact(failureText(error)),
-    [DEAD_LETTER.route]: origin.route,
-    [DEAD_LETTER.time]: String(origin.time),
-    [DEAD_LETTER.format]: String(LETTER_VERSION),
-    [DEAD_LETTER.code]: rootCode(error),
-    [DEAD_LETTER.attempts]: String(attempts),
-    [DEAD_LETTER.position]: position.length > 0 ? position.join(" ") : location && origin.redact(location),
-    [DEAD_LETTER.source]: ofSource.length > 0 ? new URLSearchParams(ofSource).toString() : undefined,
-    [DEAD_LETTER.received]: received.length > 0 ? received.join(" ") : undefined,
-    [DEAD_LETTER.step]: origin.step,
+    ...lookalikes.map((key): Change => [key, undefined]),
+    [DEAD_LETTER.error, origin.redact(failureText(error))],
+    [DEAD_LETTER.route, origin.route],
+    [DEAD_LETTER.time, String(origin.time)],
+    [DEAD_LETTER.format, String(LETTER_VERSION)],
+    [DEAD_LETTER.code, rootCode(error)],
+    [DEAD_LETTER.attempts, String(attempts)],
+    [DEAD_LETTER.position, position.length > 0 ? position.join(" ") : location && origin.redact(location)],
+    [DEAD_LETTER.source, ofSource.length > 0 ? new URLSearchParams(ofSource).toString() : undefined],
+    [DEAD_LETTER.received, received.length > 0 ? received.join(" ") : undefined],
+    [DEAD_LETTER.step, origin.step],
     // The first word keeps the value from being empty, because some stores omit an empty header.
-    [DEAD_LETTER.passed]: progress && ["source", ...progress.passed].join(" "),
-    [DEAD_LETTER.awaits]: progress?.awaitsHandler ? "handler" : undefined,
-    [DEAD_LETTER.path]: origin.path,
-    [DEAD_LETTER.output]: origin.output,
-  };
+    [DEAD_LETTER.passed, progress && ["source", ...progress.passed].join(" ")],
+    [DEAD_LETTER.awaits, progress?.awaitsHandler ? "handler" : undefined],
+    [DEAD_LETTER.path, origin.path],
+    [DEAD_LETTER.output, origin.output],
+  ];
   return message.with({ metadata });
 }
 
-function isSourceEntry(entry: [string, string | undefined]): entry is [string, string] {
+function isSourceEntry(entry: Change): entry is [string, string] {
   const [key, value] = entry;
   return value !== undefined && key.startsWith(SOURCE_PREFIX) && !key.startsWith(RECEIVED_PREFIX);
 }
@@ -106,9 +109,10 @@ export function progressOf(metadata: Metadata): Progress | undefined {
 
 /** Returns a message with its id and metadata as one line of JSON, in the `normal` format of files. */
 export function toEnvelope({ id, metadata, payload }: Message): string {
-  const bytes = Buffer.from(payload);
+  const bytes = asBuffer(payload);
   const body = isUtf8(bytes) ? { payload: bytes.toString() } : { payload_base64: bytes.toString("base64") };
-  return JSON.stringify({ message_id: id, metadata: Object.fromEntries(metadata), ...body });
+  // `@mqb/file` writes the members in this order, and reads it fastest.
+  return JSON.stringify({ message_id: id, ...body, metadata: Object.fromEntries(metadata) });
 }
 
 /** The inverse of {@link toEnvelope}, after `JSON.parse`. Throws for any other value. */
@@ -145,18 +149,29 @@ export function fromLetterRecord(record: Message): Message | undefined {
   }
 }
 
+export interface RedeliveryKeys {
+  readonly byId: string;
+  readonly byLocation: string | undefined;
+}
+
 /**
  * Identifies a message across redeliveries by its payload and its source position, or else its id. A dead letter that is
  * read as input has a different key, because it carries the time of its failure.
- * @param name Replaces the id, for a source that gives a message a new one at each read.
  */
-export function redeliveryKey(message: Message, name = message.id): string {
+export function redeliveryKey(message: Message): string {
+  return redeliveryKeys(message).byId;
+}
+
+/** Like {@link redeliveryKey}. `byLocation` has `location` instead of the id, for a source that gives a new id at each read. */
+export function redeliveryKeys(message: Message, location?: string): RedeliveryKeys {
   const { metadata } = message;
   const position = positionOf(metadata);
   const isUnique = position.some(([name]) => UNIQUE_KEYS.test(name));
-  const identity = `${isUnique ? "" : name} ${JSON.stringify(position.sort())}`;
-  const payload = createHash("sha1").update(message.payload).digest("base64");
-  return `${identity} ${metadata.get(DEAD_LETTER.time) ?? ""} ${payload}`;
+  const payload = hash("sha1", message.payload, "base64");
+  const rest = `${JSON.stringify(position.sort())} ${metadata.get(DEAD_LETTER.time) ?? ""} ${payload}`;
+
+  const keyOf = (name: string): string => `${isUnique ? "" : name} ${rest}`;
+  return { byId: keyOf(message.id), byLocation: location === undefined ? undefined : keyOf(location) };
 }
 
 /** Source metadata that differs for each message. A topic does not, so two equal payloads would count as one message. */
@@ -196,12 +211,12 @@ function label(error: unknown): string {
  * Returns the changes that remove credentials from the metadata of a dead letter. They are removed rather than masked,
  * because a replay would send the mask as a credential.
  */
-function withoutCredentials(metadata: Metadata): Record<string, string | undefined> {
-  const changes: [string, string | undefined][] = [];
+function withoutCredentials(metadata: Metadata): Change[] {
+  const changes: Change[] = [];
   for (const [key, value] of metadata) {
     const cleaned = stripCredentials(key, value);
     if (cleaned !== value) changes.push([key, cleaned]);
   }
   const names = changes.flatMap(([key]) => (key.startsWith(RECEIVED_PREFIX) ? [] : [key])).join();
-  return Object.fromEntries([...changes, [DEAD_LETTER.redacted, names || undefined]]);
+  return [...changes, [DEAD_LETTER.redacted, names || undefined]];
 }

@@ -110,7 +110,7 @@ const handlerErrors = new WeakSet<object>();
 
 /** Whether a handler call has ended with this error or one of its causes. */
 export function cameFromHandler(error: unknown): boolean {
-  return [...chain(error)].some((link) => typeof link === "object" && handlerErrors.has(link));
+  return chain(error).some((link) => typeof link === "object" && handlerErrors.has(link));
 }
 
 /**
