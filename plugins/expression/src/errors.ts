@@ -46,14 +46,26 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
 
 /** Creates an evaluation error. */
 export function evaluationError(reason: string): Error {
-  return expressionErrors.EVALUATION({ reason });
+  return withoutStack(reason);
+}
+
+/** The stack would show only the evaluator, and capturing it would be the largest cost of a failing message. */
+function withoutStack(reason: string, hint?: string): Error {
+  const { stackTraceLimit } = Error;
+  // Unlike an assignment, this does not throw under `--frozen-intrinsics`.
+  Reflect.set(Error, "stackTraceLimit", 0);
+  try {
+    return expressionErrors.EVALUATION({ reason }, hint === undefined ? {} : { hint });
+  } finally {
+    Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
+  }
 }
 
 const UNREADABLE = Symbol("unreadable value");
 
 /** Creates the error for a value that is present but cannot be read. A null in another field never excuses it. */
 export function unreadableValue(reason: string, hint?: string): Error {
-  const error = expressionErrors.EVALUATION({ reason }, hint === undefined ? {} : { hint });
+  const error = withoutStack(reason, hint);
   return Object.defineProperty(error, UNREADABLE, { value: true });
 }
 
