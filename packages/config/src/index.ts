@@ -30,6 +30,7 @@ export type { Install } from "./missing-packages.ts";
 export { namesInRoutes } from "./names.ts";
 export { isSecretName } from "./redact/secret-names.ts";
 export { type MaskedSource, maskSource, withoutComments } from "./redact/source-text.ts";
+export { isOnlyMasked } from "./redact/uri.ts";
 export { secretParts, uriSecrets } from "./redact/variable-secrets.ts";
 export { type RenderOptions, renderProblem } from "./render.ts";
 export { configurationSchema } from "./schema/configuration.ts";

@@ -109,6 +109,47 @@ describe("dlq_list", () => {
     for (const search of [id, message_id]) expect(await list({ search })).toMatchObject({ letters: [{ id }] });
   });
 
+  it.each<[string, string, Stored]>([
+    ["escaped characters", 'say "a\\b"\n', { payload: 'SAY "a\\b"\n' }],
+    ["the syntax of a pattern", "a.(b", { payload: "A.(B" }],
+    ["Cyrillic letters", "иванов", { payload: "ИВАНОВ" }],
+    ["the Kelvin sign", "300k", { payload: "300\u212a" }],
+    ["a dotted capital I", "ali", { payload: "AL\u0130" }],
+    ["a final sigma", "οδος", { payload: "ΟΔΟΣ" }],
+    ["half of a surrogate pair", "\ud83d", { payload: "📦" }],
+    ["a mask", "u:***@", { payload: "postgres://u:pass-word@db" }],
+    ["JSON that masking has rewritten", '"n":"aa"', { payload: 'x://h?o={"token":"t", "n": "\\u0061a"}' }],
+    ["a URL that masking has decoded", "nats://u", { payload: "x://h?to=nats%3A%2F%2Fu%3Asecret1%40db" }],
+    ["a URL without its credentials", "/?page=2", { metadata: { referer: "https://h/?token=abc&page=2" } }],
+    ["a metadata key", "trace-id", { metadata: { "Trace-Id": "1" } }],
+    ["a position", "offset=7", { metadata: { "mqb.dlq.position": "kafka_offset=7" } }],
+  ])("finds %s as a letter shows them", async (_, search, letter) => {
+    const { list } = withLetters([{ payload: "a-(b" }, { ...letter, time: 2 }]);
+    expect(await list({ search })).toMatchObject({ total: 1, letters: [{ failed_at: new Date(2).toISOString() }] });
+  });
+
+  it("gives identical letters the same ids on every page, in a search and in a discard", async () => {
+    const { list, discard, path, read } = withLetters(
+      Array.from({ length: 600 }, (_, n) => ({ time: 1 + ((n * 7) % 200) })),
+    );
+    // The id does not depend on this metadata.
+    appendFileSync(path("dead.jsonl"), read("dead.jsonl").replaceAll('"metadata":{', '"metadata":{"kind":"copy",'));
+    const idsOf = async (selection: object): Promise<string[]> => {
+      const { letters, next } = await list({ limit: 100, ...selection });
+      return [...letters.map(({ id }) => id), ...(next ? await idsOf({ ...selection, after: next }) : [])];
+    };
+
+    const all = await idsOf({ limit: 1200 });
+    const copies = all.filter((id) => id.endsWith("-2"));
+    expect(copies).toHaveLength(600);
+    expect(await idsOf({})).toEqual(all);
+    expect(await idsOf({ search: "copy" })).toEqual(copies);
+    expect(await idsOf({ search: all.at(-1), limit: 1 })).toEqual([all.at(-1)]);
+
+    expect(await discard({ ids: copies })).toEqual({ discarded: 600, missing: [] });
+    expect(await idsOf({})).toEqual(all.filter((id) => !copies.includes(id)));
+  });
+
   it("does not confirm a guess of a secret", async () => {
     const secret = "hunter 22 horse";
     const letters = [{ payload: secret }, { error: secret }, { metadata: { note: secret, authorization: "hunter" } }];

@@ -8,6 +8,13 @@ const MASK = "***";
 const WEB_URL = /(?<![\w+.-])(?:https?|wss?):\/\/[^\s|"]+/gi;
 /** A connection string pair: `Server=x;Password=a b`. After a semicolon, the value extends to the next one. */
 const PAIR = /(^|[\s"])([\w.:-]{1,64})=([^;"\s&|?]*)|;([^;=\n"]{1,64})=([^;"\n]*)/g;
+/** The start of a parameter value that may be JSON or an encoded URI, which is written anew if it holds a secret. */
+const NESTED_VALUE = /=(?:[{[]|[\w+.-]*[%:])/;
+
+/** Whether redacting this text can only replace parts of it with masks, and so adds no other characters. */
+export function isOnlyMasked(text: string): boolean {
+  return !NESTED_VALUE.test(text);
+}
 
 /**
  * Replaces passwords, secret parameters and well-known tokens with `***` in all URIs in a string, including nested URIs. Errs toward
@@ -49,6 +56,8 @@ export function nonStandardParams(uri: string): string[] {
 }
 
 function redactParams(text: string): string {
+  if (!text.includes("=")) return text;
+
   const redacted = redactPairs(text).replace(/\|encryption\?[^|]*/gi, (part) =>
     replaceParams(part, ({ name }) => (/^(?:key|decrypt_keys)$/i.test(name) ? MASK : undefined)),
   );

@@ -9,7 +9,7 @@ import { messageInput, toMessage } from "../messages.ts";
 import { Listing, listingSchema, MAX_PAGE_BYTES } from "./listing.ts";
 import { type DeadLetterQueue, queuesOf } from "./queue.ts";
 import { Replay } from "./replay.ts";
-import { selectionSchema, selector } from "./view.ts";
+import { selectionSchema, selector } from "./selection.ts";
 
 const MASK = "***";
 const missingSchema = z.array(z.string()).describe("Requested ids that are unknown, or were replayed or discarded");
@@ -25,10 +25,10 @@ export const dlqList = defineOperation({
   output: listingSchema,
   run: ({ limit, after, ...input }, context) =>
     withQueues(input.route, context, async (queues) => {
-      const { isSelected } = selector(input, context.redactor);
+      const { isSelected, needsIds } = selector(input, context.redactor);
       const listing = new Listing({ limit, after, maxBytes: input.ids && MAX_PAGE_BYTES }, context.redactor);
       for (const queue of queues)
-        for await (const letters of queue.pending())
+        for await (const letters of queue.pending((time) => needsIds || listing.mayShow(time)))
           for (const letter of letters.filter(isSelected)) listing.add(letter);
       return listing.result();
     }),

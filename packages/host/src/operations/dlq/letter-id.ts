@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash as digestOf } from "node:crypto";
 import type { Message } from "@mqb/core/plugin";
 import { DEAD_LETTER } from "@mqb/sdk/commands";
 
@@ -36,9 +36,6 @@ export function hashesOf(letter: Message): [string, ...string[]] {
 
 function hashOf({ id, metadata, payload }: Message, keys: readonly KeyName[]): string {
   const failure = keys.map((name) => metadata.get(DEAD_LETTER[name]));
-  return createHash("sha256")
-    .update(JSON.stringify([id, failure]))
-    .update(payload)
-    .digest()
-    .toString("hex", 0, 8);
+  const head = Buffer.from(JSON.stringify([id, failure]));
+  return digestOf("sha256", Buffer.concat([head, payload])).slice(0, 16);
 }

@@ -1,8 +1,8 @@
 import type { Redactor } from "@mqb/config";
 import * as z from "zod";
 import { verbatim } from "../../operation.ts";
-import type { Letter } from "./queue.ts";
-import { describeLetter, failureOf, letterSchema, timeOf } from "./view.ts";
+import type { FoundLetter } from "./queue.ts";
+import { describeLetter, type FailureReader, failureReader, letterSchema } from "./view.ts";
 
 /** Bounds the payloads of a page, and the payload of a letter that is requested by its id. */
 export const MAX_PAGE_BYTES = 16 * 1024 * 1024;
@@ -60,6 +60,7 @@ interface PageRequest {
 export class Listing {
   private readonly request: PageRequest;
   private readonly redactor: Redactor;
+  private readonly failureOf: FailureReader;
   private readonly reasons = new Map<string, Reason>();
   private trackedCauses = 0;
   private total = 0;
@@ -68,20 +69,33 @@ export class Listing {
   private bytes = 0;
   /** The smallest key that did not fit on the page. */
   private end: string | undefined;
+  /** The times in `after` and `end`. */
+  private readonly firstTime: number;
+  private lastTime = Number.POSITIVE_INFINITY;
 
   constructor(request: PageRequest, redactor: Redactor) {
     this.request = request;
     this.redactor = redactor;
+    this.failureOf = failureReader(redactor);
+    this.firstTime = timeIn(request.after ?? "");
   }
 
-  add(letter: Letter): void {
+  /** Whether a letter that failed at this time can be on the page. Once it is false for a time, it stays so. */
+  mayShow(time: number): boolean {
+    return time >= this.firstTime && time <= this.lastTime;
+  }
+
+  /** The letter needs an id if `mayShow` is true for its time. */
+  add(letter: FoundLetter): void {
     const { limit, after = "", maxBytes } = this.request;
-    const time = timeOf(letter);
+    const { id, time } = letter;
     this.count(letter);
     this.latest = Math.max(this.latest, time);
-    const key = `${String(time).padStart(TIME_DIGITS, "0")}.${letter.message.id}.${letter.id}`;
+    if (id === undefined || !this.mayShow(time)) return;
+
+    const key = `${String(time).padStart(TIME_DIGITS, "0")}.${letter.message.id}.${id}`;
     if (key <= after || (this.end !== undefined && key >= this.end)) return;
-    const view = describeLetter(letter, this.redactor, maxBytes);
+    const view = { ...describeLetter(letter, this.redactor, maxBytes), id };
     this.entries.push({ key, view });
     this.bytes += view.payload.length;
     if (this.entries.length > 2 * limit || this.bytes > 2 * MAX_PAGE_BYTES) this.trim();
@@ -106,8 +120,8 @@ export class Listing {
     };
   }
 
-  private count(letter: Letter): void {
-    const { reason: name, cause: id, pattern } = failureOf(letter, this.redactor);
+  private count(letter: FoundLetter): void {
+    const { reason: name, cause: id, pattern } = this.failureOf(letter);
     const key = this.reasons.has(name) || this.reasons.size < MAX_REASONS ? name : "other";
     const reason: Reason = this.reasons.get(key) ?? { count: 0, causes: new Map() };
     this.reasons.set(key, reason);
@@ -125,6 +139,13 @@ export class Listing {
     while (kept < Math.min(this.request.limit, sorted.length) && this.bytes < MAX_PAGE_BYTES)
       this.bytes += sorted[kept++]!.view.payload.length;
     this.end = sorted[kept]?.key ?? this.end;
+    if (this.end !== undefined) this.lastTime = timeIn(this.end);
     this.entries = sorted.slice(0, kept);
   }
+}
+
+/** The time at the start of a key, or 0 for any other text. */
+function timeIn(key: string): number {
+  const digits = key.slice(0, TIME_DIGITS);
+  return /^\d+$/.test(digits) ? Number(digits) : 0;
 }

@@ -53,12 +53,28 @@ export interface Capture {
   readonly below: ResolvedEndpoint;
 }
 
-export interface Letter {
-  readonly id: string;
+/** A letter whose id may not have been derived. */
+export interface FoundLetter {
+  readonly id: string | undefined;
   /** `id`, and the one that another release has given the letter. */
   readonly journalIds: readonly string[];
+  /** The time of the failure in Unix milliseconds, or 0 if the letter has none. */
+  readonly time: number;
   readonly message: Message;
 }
+
+export interface Letter extends FoundLetter {
+  readonly id: string;
+}
+
+/**
+ * Whether the letters that failed at this time need ids, which take a hash of the payload. Identical letters have the same time
+ * and are numbered in turn, so within a pass, the result for a time must not change from false to true.
+ */
+export type IdFilter = (time: number) => boolean;
+
+const ALL_IDS: IdFilter = () => true;
+const NO_IDS: IdFilter = () => false;
 
 /** How the dead letters of a route are reached. */
 export interface Access {
@@ -99,7 +115,7 @@ export abstract class DeadLetterQueue {
   }
 
   /** Yields the pending letters in batches. */
-  abstract pending(): AsyncGenerator<Letter[]>;
+  abstract pending(needsId: IdFilter): AsyncGenerator<FoundLetter[]>;
 
   /** Has no side effects. Resolves with `undefined` if the endpoint cannot report the number. */
   abstract count(): Promise<Tally | undefined>;
@@ -111,12 +127,19 @@ export abstract class DeadLetterQueue {
    * Returns a function that identifies the messages of one pass, or omits those that are not letters of the route.
    * @param isIndexed Whether identical letters with this hash get distinct ids, which takes memory.
    */
-  protected identifier(isIndexed = (_hash: string) => true): (stored: Message) => Letter | undefined {
+  protected identifier(
+    needsId: IdFilter,
+    isIndexed = (_hash: string) => true,
+  ): (stored: Message) => FoundLetter | undefined {
     const occurrences = new Map<string, number>();
+    const subject = `a dead letter of route ${this.route}`;
     return (stored) => {
       const message = stored.metadata.has(DEAD_LETTER.route) ? stored : fromLetterRecord(stored);
       if (message?.metadata.get(DEAD_LETTER.route) !== this.route) return undefined;
-      FORMAT.check(`a dead letter of route ${this.route}`, message.metadata.get(DEAD_LETTER.format));
+      FORMAT.check(subject, message.metadata.get(DEAD_LETTER.format));
+
+      const time = Math.max(0, new Date(Number(message.metadata.get(DEAD_LETTER.time))).getTime() || 0);
+      if (!needsId(time)) return { id: undefined, journalIds: [], time, message };
 
       const hashes = hashesOf(message);
       const [hash] = hashes;
@@ -124,7 +147,7 @@ export abstract class DeadLetterQueue {
       if (hashes.some(isIndexed)) this.assertFits(occurrences.set(hash, occurrence));
 
       const suffix = occurrence === 1 ? "" : `-${occurrence}`;
-      return { id: hash + suffix, journalIds: hashes.map((other) => other + suffix), message };
+      return { id: hash + suffix, journalIds: hashes.map((other) => other + suffix), time, message };
     };
   }
 
@@ -150,7 +173,7 @@ export abstract class DeadLetterQueue {
         signal.throwIfAborted();
         const delivery = await consumer.receive(BATCH_SIZE, signal);
         isEmpty &&= delivery.batch.length === 0;
-        yield { messages: [...delivery.batch].map((message) => message.detach()), delivery };
+        yield { messages: [...delivery.batch], delivery };
       }
     } catch (error) {
       if (!isEndOfInput(error) && !(isEmpty && isMissing?.(error))) throw error;
@@ -185,15 +208,15 @@ export class LetterLog extends DeadLetterQueue {
     this.journal = journal;
   }
 
-  async *pending(): AsyncGenerator<Letter[]> {
-    yield* this.scan(await this.readJournal());
+  async *pending(needsId: IdFilter): AsyncGenerator<FoundLetter[]> {
+    yield* this.scan(await this.readJournal(), needsId);
   }
 
   /** Indexes only the letters that the journal names, so that a sender cannot exhaust the memory with invalid messages. */
   async count(): Promise<Tally | undefined> {
     const removed = await this.readJournal();
     const repeated = new Set([...removed].filter((id) => id.includes("-")).map((id) => id.split("-")[0]));
-    for await (const _ of this.scan(removed, (hash) => removed.has(hash) || repeated.has(hash)));
+    for await (const _ of this.scan(removed, NO_IDS, (hash) => removed.has(hash) || repeated.has(hash)));
     return this.tally;
   }
 
@@ -208,8 +231,8 @@ export class LetterLog extends DeadLetterQueue {
     };
     try {
       const journaled = await this.readJournal();
-      for await (const pending of this.scan(journaled)) {
-        const selected = pending.filter(isSelected);
+      for await (const pending of this.scan(journaled, ALL_IDS)) {
+        const selected = pending.filter(hasId).filter(isSelected);
         if (selected.length === 0) continue;
 
         // Opened first, so that nothing is sent that could not be recorded.
@@ -262,13 +285,19 @@ export class LetterLog extends DeadLetterQueue {
     if (sent?.[0]?.type === "failed") throw sent[0].error;
   }
 
-  private async *scan(removed: ReadonlySet<string>, isIndexed?: (hash: string) => boolean): AsyncGenerator<Letter[]> {
-    const identify = this.identifier(isIndexed);
+  private async *scan(
+    removed: ReadonlySet<string>,
+    needsId: IdFilter,
+    isIndexed?: (hash: string) => boolean,
+  ): AsyncGenerator<FoundLetter[]> {
+    // Only its id tells whether a letter is in the journal.
+    const identify = this.identifier(removed.size > 0 ? ALL_IDS : needsId, isIndexed);
+    const isPending = (letter: FoundLetter | undefined): letter is FoundLetter =>
+      letter !== undefined && !letter.journalIds.some((id) => removed.has(id));
+
     let pending = 0;
     for await (const messages of this.batches(this.letters)) {
-      const letters = messages
-        .flatMap((message) => identify(message) ?? [])
-        .filter(({ journalIds }) => !journalIds.some((id) => removed.has(id)));
+      const letters = messages.map(identify).filter(isPending);
       pending += letters.length;
       yield letters;
     }
@@ -293,12 +322,12 @@ class LetterQueue extends DeadLetterQueue {
     this.queue = queue;
   }
 
-  async *pending(): AsyncGenerator<Letter[]> {
+  async *pending(needsId: IdFilter): AsyncGenerator<FoundLetter[]> {
     const { route, queue } = this;
     if (!this.access.writer) throw hostErrors.DEAD_LETTERS_NEED_PEEK({ route, effect: queue.effect });
     const lock = await this.lock("", QUEUE_LOCK_WAIT_MS);
     try {
-      const identify = this.identifier();
+      const identify = this.identifier(needsId);
       for await (const { messages, delivery } of this.read(this.access.writer, queue.peek, queue)) {
         await delivery.commit();
         yield messages.flatMap((message) => identify(message) ?? []);
@@ -319,12 +348,12 @@ class LetterQueue extends DeadLetterQueue {
     const lock = await this.lock("", QUEUE_LOCK_WAIT_MS);
     const keep = reject(new Error("the dead letter stays in its queue"));
     try {
-      const identify = this.identifier();
+      const identify = this.identifier(ALL_IDS);
       for await (const { messages, delivery } of this.read(this.access.writer!, this.queue.take, this.queue)) {
         const letters = messages.map(identify);
-        const removed = new Set<Letter | undefined>();
+        const removed = new Set<FoundLetter | undefined>();
         try {
-          const selected = letters.filter((letter): letter is Letter => letter !== undefined && isSelected(letter));
+          const selected = letters.filter(hasId).filter(isSelected);
           await settler(selected, async (settled) => {
             for (const letter of settled) removed.add(letter);
           });
@@ -336,6 +365,10 @@ class LetterQueue extends DeadLetterQueue {
       await lock.release();
     }
   }
+}
+
+function hasId(letter: FoundLetter | undefined): letter is Letter {
+  return letter?.id !== undefined;
 }
 
 /** @throws A `config` error if the route's dead letters cannot be read. */

@@ -1,13 +1,14 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Redactor } from "@mqb/config";
 import * as z from "zod";
 import { DEAD_LETTER } from "@mqb/sdk/commands";
-import { readDateTime } from "@mqb/sdk/tables";
 import { verbatim } from "../../operation.ts";
 import { messageViewSchema, toMessageView } from "../messages.ts";
-import type { Letter } from "./queue.ts";
+import type { FoundLetter } from "./queue.ts";
 
-const FAILURE_KEYS: readonly string[] = Object.values(DEAD_LETTER).filter((key) => key !== DEAD_LETTER.redacted);
+const FAILURE_KEYS: ReadonlySet<string> = new Set(
+  Object.values(DEAD_LETTER).filter((key) => key !== DEAD_LETTER.redacted),
+);
 const STEPS = ["input", "handler", "output"] as const;
 const MAX_ERROR_LENGTH = 2000;
 const MAX_PATTERN_LENGTH = 300;
@@ -21,23 +22,7 @@ const KEPT_AFTER =
 /** A quoted text, or a word with a digit or an at sign. */
 const VARIABLE = /(?<!\w)(?:"(?:[^"\\]|\\.)*"|'[^']*'(?!\w))|(?<![\w.+-])[\w.+-]*[\d@](?:[\w.+@-]*\w)?/g;
 const CONTEXT_LENGTH = 80;
-
-export const selectionSchema = z.strictObject({
-  route: z.string().describe("The route's name"),
-  ids: z.array(z.string()).optional().describe("Only the letters with these ids"),
-  reason: z.string().optional().describe("Only the letters with this reason"),
-  cause: z.string().optional().describe("Only the letters of the cause with this id"),
-  search: z
-    .string()
-    .min(1)
-    .optional()
-    .describe("Only the letters whose payload, metadata, error or id contains this text, ignoring case"),
-  until: z
-    .string()
-    .refine((text) => readDateTime(text) !== undefined, "must be a time such as 2026-01-31T12:00:00Z")
-    .optional()
-    .describe("Only the letters that failed at or before this ISO 8601 time, which is in UTC unless it has an offset"),
-});
+const MAX_CACHED_FAILURES = 256;
 
 export const letterSchema = messageViewSchema.extend({
   id: verbatim(z.string()).describe("Identifies this failure of the message"),
@@ -61,7 +46,26 @@ export interface Failure {
   readonly cause: string;
 }
 
-export function failureOf({ message: { metadata } }: Letter, redactor: Redactor): Failure {
+export type FailureReader = (letter: FoundLetter) => Failure;
+
+/** Caches the failures of recent errors, because many letters have the same. Use it for one operation: secrets can be added. */
+export function failureReader(redactor: Redactor): FailureReader {
+  const cache = new Map<string, { readonly code: string | undefined; readonly failure: Failure }>();
+  return (letter) => {
+    const { metadata } = letter.message;
+    const error = metadata.get(DEAD_LETTER.error) ?? "";
+    const code = metadata.get(DEAD_LETTER.code);
+    const cached = cache.get(error);
+    if (cached && cached.code === code) return cached.failure;
+
+    const failure = failureOf(letter, redactor);
+    if (cache.size >= MAX_CACHED_FAILURES) cache.clear();
+    if (error.length <= MAX_ERROR_LENGTH) cache.set(error, { code, failure });
+    return failure;
+  };
+}
+
+function failureOf({ message: { metadata } }: FoundLetter, redactor: Redactor): Failure {
   // Redacted first, because a secret would not be recognized after a part of it was replaced.
   const error = redactor.text(metadata.get(DEAD_LETTER.error) ?? "");
   const pattern = error
@@ -73,28 +77,31 @@ export function failureOf({ message: { metadata } }: Letter, redactor: Redactor)
     )
     .slice(0, MAX_PATTERN_LENGTH);
   const reason = redactor.text(metadata.get(DEAD_LETTER.code) ?? "") || pattern || "unknown";
-  const cause = createHash("sha256").update(`${reason}\n${pattern}`).digest().toString("hex", 0, 4);
+  const cause = hash("sha256", `${reason}\n${pattern}`).slice(0, 8);
   return { error, reason, pattern, cause };
 }
 
-/** The time of the failure in Unix milliseconds, or 0 if the letter has none. */
-export function timeOf({ message }: Letter): number {
-  return Math.max(0, new Date(Number(message.metadata.get(DEAD_LETTER.time))).getTime() || 0);
+/** Whether a metadata key describes the failure, and so is not shown as metadata. */
+export function isFailureKey(key: string): boolean {
+  return FAILURE_KEYS.has(key);
 }
 
 /** Every text of the result is redacted. */
-export function describeLetter(letter: Letter, redactor: Redactor, maxBytes?: number): z.input<typeof letterSchema> {
+export function describeLetter(
+  letter: FoundLetter,
+  redactor: Redactor,
+  maxBytes?: number,
+): Omit<z.input<typeof letterSchema>, "id"> {
   const { payload, metadata, id: messageId } = letter.message;
-  const original = new Map([...metadata].filter(([key]) => !FAILURE_KEYS.includes(key)));
+  const original = new Map([...metadata].filter(([key]) => !isFailureKey(key)));
   const view = toMessageView(payload, original, redactor, payload.length, maxBytes);
   const { error, reason, cause } = failureOf(letter, redactor);
   const attempts = Number(metadata.get(DEAD_LETTER.attempts));
   const position = metadata.get(DEAD_LETTER.position);
-  const time = timeOf(letter);
+  const { time } = letter;
   return {
     ...view,
     metadata: redactor.json(view.metadata),
-    id: letter.id,
     message_id: redactor.text(messageId),
     reason,
     cause,
@@ -104,27 +111,4 @@ export function describeLetter(letter: Letter, redactor: Redactor, maxBytes?: nu
     position: position && redactor.text(position),
     failed_at: time > 0 ? new Date(time).toISOString() : undefined,
   };
-}
-
-/** Compares only with redacted text, so that the number of matches reveals nothing about a secret. */
-export function selector({ ids, reason, cause, search, until }: z.output<typeof selectionSchema>, redactor: Redactor) {
-  const requested = ids && new Set(ids);
-  const unseen = new Set(ids);
-  const latest = until === undefined ? Number.POSITIVE_INFINITY : readDateTime(until)!.epochMilliseconds;
-  const needle = search?.toLowerCase();
-  const isSelected = (letter: Letter): boolean => {
-    unseen.delete(letter.id);
-    if ((requested && !requested.has(letter.id)) || timeOf(letter) > latest) return false;
-    if (reason !== undefined && failureOf(letter, redactor).reason !== reason) return false;
-    if (cause !== undefined && failureOf(letter, redactor).cause !== cause) return false;
-    return needle === undefined || textsOf(letter, redactor).some((text) => text.toLowerCase().includes(needle));
-  };
-  return { isSelected, unseen };
-}
-
-function textsOf(letter: Letter, redactor: Redactor): string[] {
-  const view = describeLetter(letter, redactor, letter.message.payload.length);
-  const payload = view.encoding === "utf8" ? view.payload : Buffer.from(view.payload, "base64").toString();
-  const { id, message_id: messageId, reason, error, position = "", metadata } = view;
-  return [payload, error, id, messageId, reason, position, ...Object.entries(metadata).flat()];
 }
