@@ -14,6 +14,7 @@ import { recover } from "./file-swap.ts";
 import { MAX_KERNEL_BUFFERS } from "./follow/chunk-pool.ts";
 import { DropFolder } from "./follow/drop-folder.ts";
 import { FileTable, type TableOptions } from "./follow/file-table.ts";
+import { FolderReader } from "./follow/folder-reader.ts";
 import { Follower, type FollowerHooks, type RunState } from "./follow/follower.ts";
 import { FileFormats } from "./follow/formats.ts";
 import type { Selection } from "./follow/listing.ts";
@@ -218,6 +219,7 @@ class FileSource implements FollowerHooks {
     return {
       selection,
       formats: new FileFormats(config, selection.filter !== undefined, context),
+      folderReader: context.local("file folder reader", () => new FolderReader()),
       clock: context.clock,
       log: context.log,
       onLoss: (error) => context.reportDropped(freshId(), error),

@@ -4,6 +4,7 @@ import type { Clock, Logger, MqbError } from "@mqb/sdk";
 import { fileErrors } from "../../errors.ts";
 import { copyCandidates, findCopy, isContainedIn, mayBeUnfinishedCopy } from "./copies.ts";
 import { Descriptors, IDLE_MS } from "./descriptors.ts";
+import type { FolderReader } from "./folder-reader.ts";
 import { FollowedFile } from "./followed-file.ts";
 import type { FileFormat, FileFormats } from "./formats.ts";
 import { type FoundFile, filesIn, findFile, InodeIndex, type Listing, type Match, type Selection } from "./listing.ts";
@@ -20,6 +21,7 @@ const ACTIVE_MS = 60_000;
 export interface TableOptions {
   readonly selection: Selection;
   readonly formats: FileFormats;
+  readonly folderReader: FolderReader;
   readonly clock: Clock;
   readonly log: Logger;
   /** Counts the unread records of a lost file as one dropped message. */
@@ -363,10 +365,10 @@ export class FileTable {
 
   /** Rule 4, for rotations that are not matches, or whose own extension has no format, such as `orders.csv.1`. */
   private async addRotations(listing: Listing): Promise<void> {
-    const { selection, followsRotations } = this.options;
+    const { selection, followsRotations, folderReader } = this.options;
     if (!followsRotations || !this.hasStarted) return;
 
-    const rotations = await new Rotations(this.files, listing.matches).findUnknown(selection, listing);
+    const rotations = await new Rotations(this.files, listing.matches).findUnknown(selection, listing, folderReader);
     const recent = rotations.filter(({ found }) => this.isRecent(found));
     if (recent.length === 0) return;
 

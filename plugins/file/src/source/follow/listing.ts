@@ -143,19 +143,20 @@ function pathIn(folder: string, name: string): string {
   return folder.endsWith(sep) ? folder + name : folder + sep + name;
 }
 
-/**
- * Returns the paths of the regular files in a folder, without links. A missing or unreadable folder has none.
- * @param listed Its entries, if they are known.
- */
-export async function pathsIn(folder: string, listed?: readonly Dirent[]): Promise<string[]> {
-  const entries = listed ?? (await readdir(folder, { withFileTypes: true }).catch(() => []));
+/** A missing or unreadable folder has no entries. */
+export function entriesOf(folder: string): Promise<readonly Dirent[]> {
+  return readdir(folder, { withFileTypes: true }).catch(() => []);
+}
+
+/** Returns the paths of the regular files among the entries of a folder, without links. */
+export function pathsIn(folder: string, entries: readonly Dirent[]): string[] {
   return entries.filter((entry) => entry.isFile()).map(({ name }) => pathIn(folder, name));
 }
 
 /** Returns the regular files of a folder, without links. */
 export async function filesIn(folder: string): Promise<FoundFile[]> {
   for (let listings = 1; ; listings++) {
-    const files = await Promise.all((await pathsIn(folder)).map(findFile));
+    const files = await Promise.all(pathsIn(folder, await entriesOf(folder)).map(findFile));
     if (!files.includes(undefined) || listings === MAX_LISTINGS) return files.filter((file) => file !== undefined);
   }
 }

@@ -1,6 +1,8 @@
+import type { Dirent } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname, extname, join, posix } from "node:path";
 import { codecOfPath } from "@mqb/formats";
+import type { FolderReader } from "./folder-reader.ts";
 import type { FollowedFile } from "./followed-file.ts";
 import { type FoundFile, findFile, type Listing, type Match, pathsIn, type Selection } from "./listing.ts";
 
@@ -34,12 +36,19 @@ export class Rotations {
   }
 
   /** Returns the rotations that have no entry under their present path. */
-  async findUnknown(selection: Selection, listing: Listing): Promise<{ log: string; found: FoundFile }[]> {
+  async findUnknown(
+    selection: Selection,
+    listing: Listing,
+    reader: FolderReader,
+  ): Promise<{ log: string; found: FoundFile }[]> {
     const known = new Set(this.files.filter(({ presence }) => presence === "present").map(({ path }) => path));
     const rotations: { log: string; found: FoundFile }[] = [];
+    const stems = selection.filter ? undefined : this.stems();
+    const isRelated = ({ name }: Dirent): boolean => stems?.some((stem) => name.startsWith(stem)) ?? true;
 
     for (const folder of new Set(this.files.map(({ path }) => dirname(path)))) {
-      const paths = await pathsIn(folder, listing.folders.get(folder));
+      const entries = listing.folders.get(folder) ?? (await reader.read(folder));
+      const paths = pathsIn(folder, entries.filter(isRelated));
       const unknown = paths.filter((path) => !known.has(path));
       if (unknown.length === 0) continue;
 
@@ -54,6 +63,16 @@ export class Rotations {
       }
     }
     return rotations;
+  }
+
+  /**
+   * For a single log: the name of each rotation starts with one of these, which rules out most of a large folder at little cost.
+   * Returns `undefined` if the log is a link whose former targets have names of their own.
+   */
+  private stems(): string[] | undefined {
+    if (this.files.some(({ isRotated, path, name }) => isRotated && !basename(path).startsWith(stemOf(name))))
+      return undefined;
+    return [...new Set([...this.files, ...this.matches].flatMap(({ name, path }) => [stemOf(name), stemOf(path)]))];
   }
 
   /** For logs that have the date in their own names: `app-DATE.log.gz` was a match before it was compressed. */
