@@ -38,6 +38,7 @@ import {
 } from "../route/open/open.ts";
 import type { BridgeScope, OpenScope } from "../route/open/scope.ts";
 import { SharedResources } from "../route/open/shared.ts";
+import { StartQueue } from "../route/open/start-queue.ts";
 
 export interface BridgeOptions {
   readonly registry: Registry;
@@ -201,6 +202,7 @@ export function createBridge(options: BridgeOptions): Bridge {
     clock,
     baseDir: options.baseDir ?? process.cwd(),
     shared: new SharedResources(clock),
+    startQueue: new StartQueue(clock),
     atStop: new Set(),
     reuseBuffers: options.reuseBuffers ?? process.env["MQB_BUFFER_REUSE"] !== "off",
     drainIdleMs: options.drainIdleMs ?? DRAIN_IDLE_MS,

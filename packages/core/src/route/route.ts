@@ -208,10 +208,15 @@ export class RouteRun {
     if (this.current !== "idle") throw coreErrors.ALREADY_STARTED({ route: this.name });
     this.current = "connecting";
     this.startedAt = this.bridge.clock.now();
-    const outcome = await new Promise<StartOutcome>((resolve) => {
-      const running = runDetached(() => this.run(resolve));
-      running.catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
-    });
+    const begin = () =>
+      new Promise<StartOutcome>((resolve) => {
+        const running = runDetached(() => this.run(resolve));
+        running.catch((error: unknown) => this.finish({ reason: "failed", error }, resolve));
+      });
+
+    // A listener or a subscriber never waits, because it would miss what other routes send meanwhile.
+    const mayWait = this.plan.input.input.bounded;
+    const outcome = await (mayWait ? this.bridge.startQueue.run(begin, this.stopping.signal) : begin());
     if (typeof outcome === "string") return outcome;
     await this.done;
     throw outcome.error;

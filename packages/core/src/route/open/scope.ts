@@ -16,12 +16,14 @@ import type { Accounting } from "../status/accounting.ts";
 import type { GuardedKeys } from "./provenance.ts";
 import type { Reentry } from "./reentry.ts";
 import type { SharedResources } from "./shared.ts";
+import type { StartQueue } from "./start-queue.ts";
 
 /** State shared by all endpoints of a bridge. */
 export interface BridgeScope extends StoreContext {
   readonly registry: Registry;
   readonly references: References;
   readonly shared: SharedResources;
+  readonly startQueue: StartQueue;
   /** See `OpenContext.atBridgeStop`. */
   readonly atStop: Set<() => Promise<void>>;
   /** See `BridgeOptions`. */

@@ -26,7 +26,7 @@ const IDLE_STEPS = 4;
  * @param waitsUntil The monotonic time until which a blocking source waits for its first message.
  */
 export function untilIdle(consumer: Consumer, label: string, scope: OpenScope, waitsUntil = -Infinity): Consumer {
-  const { clock, log, drainIdleMs } = scope.bridge;
+  const { clock, log, drainIdleMs, startQueue } = scope.bridge;
   /** Set once the source has ignored an abort. Its `receive` is still pending, so it can only be reopened. */
   let unresponsive: MqbError | undefined;
   let idleSince: number | undefined;
@@ -81,7 +81,9 @@ export function untilIdle(consumer: Consumer, label: string, scope: OpenScope, w
     const abandon = new AbortController();
     let cancelTimer!: () => void;
     const wait = (steps = IDLE_STEPS): void => {
-      const left = !hasReceived && clock.monotonic() + drainIdleMs < waitsUntil ? steps : steps - 1;
+      const awaitsFirst = !hasReceived && clock.monotonic() + drainIdleMs < waitsUntil;
+      // A route that has not started yet may write to this source.
+      const left = awaitsFirst || startQueue.hasWaiters ? steps : steps - 1;
       cancelTimer = clock.timer(drainIdleMs / IDLE_STEPS, left > 0 ? () => wait(left) : onIdle);
     };
     const onIdle = (): void => {
