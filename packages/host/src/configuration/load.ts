@@ -26,6 +26,8 @@ import { registerReferences, withSecretFiles } from "./references.ts";
 export const ROUTE_DEFAULTS = { concurrency: 1, batch_size: 512 };
 /** The largest `max_attempts`. */
 const UNLIMITED_ATTEMPTS = 1_000_000;
+/** From this many routes on, the first one is checked alone to find the plugins that they are likely to share. */
+const MANY_ROUTES = 10;
 
 /** A configuration after all checks that need no connection. */
 export interface LoadedConfiguration extends ConfigurationDocument, CheckedConfiguration {
@@ -93,10 +95,10 @@ async function readAndCheck(
   });
   const found = discoverPlugins(context, document.folder, available);
   for (const { location } of found) context.protectedPaths.addModules(location);
-  const checked = await checkWithPlugins(resolved, found, (installed) => {
+  const checked = await checkWithPlugins(resolved, found, (installed, part) => {
     const registry = options.document === undefined ? installed : withoutFileParams(installed);
     const checkOptions = { isolated, baseDir: context.cwd, targetsOnly: options.targetsOnly };
-    const check = () => checkConfiguration(resolved, registry, ROUTE_DEFAULTS, checkOptions);
+    const check = () => checkConfiguration(part, registry, ROUTE_DEFAULTS, checkOptions);
     return isolated ? withoutEnvironment(check) : check();
   });
 
@@ -120,16 +122,23 @@ async function readAndCheck(
 export async function checkWithPlugins(
   configuration: Configuration,
   found: readonly FoundPlugin[],
-  check: (registry: Registry) => CheckedConfiguration,
+  check: (registry: Registry, part: Configuration) => CheckedConfiguration,
 ): Promise<CheckedConfiguration> {
-  const { registry, result } = await loadOnDemand(found, [namesUsedBy(configuration)], (partial) => {
-    const checked = check(partial);
+  const checkPart = (partial: Registry, part: Configuration): CheckedConfiguration => {
+    const checked = check(partial, part);
 
     // Validation does not look up everything that a route opens, such as the plugin that encrypts a file.
     const { middlewares, stores } = namesInRoutes(checked.routes.map((route) => route.expansion?.config));
     for (const name of middlewares) partial.middleware(name);
     for (const scheme of stores) partial.store(scheme);
     return checked;
+  };
+
+  const enabled = configuration.routes.filter((route) => route.enabled);
+  const sample = enabled.length >= MANY_ROUTES && { ...configuration, routes: enabled.slice(0, 1) };
+  const { registry, result } = await loadOnDemand(found, [namesUsedBy(configuration)], (partial, lacksPlugins) => {
+    const ofSample = sample && checkPart(partial, sample);
+    return ofSample && lacksPlugins() ? ofSample : checkPart(partial, configuration);
   });
   return { ...result, registry };
 }

@@ -37,11 +37,12 @@ export async function loadRegistry(found: readonly FoundPlugin[], ...names: read
 /**
  * Calls `use` with a registry for the names, and again with more plugins as long as it asks for components that are installed
  * but not imported. The expansion of a route adds components that the user has not named. `use` must have no side effects.
+ * It can return early once `lacksPlugins` is true, because its result is then discarded.
  */
 export async function loadOnDemand<T>(
   found: readonly FoundPlugin[],
   names: readonly UsedNames[],
-  use: (registry: Registry) => T,
+  use: (registry: Registry, lacksPlugins: () => boolean) => T,
 ): Promise<{ readonly registry: Registry; readonly result: T }> {
   const registry = await loadRegistry(found, ...names);
   const missing: UsedNames[] = [];
@@ -53,7 +54,7 @@ export async function loadOnDemand<T>(
       return component;
     };
 
-  const result = use({
+  const observed: Registry = {
     ...registry,
     endpoint: recording("endpoints", registry.endpoint),
     middleware: recording("middlewares", registry.middleware),
@@ -64,11 +65,12 @@ export async function loadOnDemand<T>(
       if (!service) missing.push({ services: [name] });
       return service;
     },
-  });
+  };
+  const lacksPlugins = (): boolean =>
+    selectPlugins(found, [...names, ...missing]).length > selectPlugins(found, names).length;
 
-  const all = [...names, ...missing];
-  const isComplete = selectPlugins(found, all).length === selectPlugins(found, names).length;
-  return isComplete ? { registry, result } : await loadOnDemand(found, all, use);
+  const result = use(observed, lacksPlugins);
+  return lacksPlugins() ? await loadOnDemand(found, [...names, ...missing], use) : { registry, result };
 }
 
 /** Imports every plugin that has a valid manifest or is listed. */
