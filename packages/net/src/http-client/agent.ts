@@ -1,5 +1,4 @@
-import { Agent as HttpAgent } from "node:http";
-import { Agent as HttpsAgent } from "node:https";
+import type { Agent as HttpAgent } from "node:http";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import type { TlsConfig } from "../config.ts";
 import { readOriginTls, readTls } from "../material.ts";
@@ -36,7 +35,9 @@ export async function createAgent(options: AgentOptions, baseDir: string): Promi
   const location = { baseDir, path: `${options.path}.tls`, role: "client" } as const;
   const tls = await readOriginTls(options.tls, origin, location);
   const pool = { keepAlive: true, maxSockets: options.maxSockets ?? Infinity };
-  if (!proxy) return tls ? new HttpsAgent({ ...tls, ...pool }) : new HttpAgent(pool);
+  // An `import` of `node:http` also loads Node's `fetch`, which would slow the start of every plugin that uses this package.
+  const { Agent } = tls ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
+  if (!proxy) return new Agent({ ...tls, ...pool });
   const toProxy = { ...(await readTls({ required: proxy.protocol === "https:" }, location)), ...pool };
   if (!tls) return new (await import("http-proxy-agent")).HttpProxyAgent(proxy, toProxy);
 
