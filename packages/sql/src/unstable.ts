@@ -3,7 +3,7 @@
  * @module
  */
 
-export type { Catalog } from "./commands/catalog.ts";
+export type { Catalog, ChecksumSource, Checksums } from "./commands/catalog.ts";
 export { changeCapabilities, DEFAULT_SLOT, slotEffect, slotFor } from "./source/change-capture.ts";
 export { keyNames, type SqlxConfig, sqlxSchema } from "./options/config.ts";
 export type * from "./contract/change-capture.ts";

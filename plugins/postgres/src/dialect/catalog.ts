@@ -1,4 +1,5 @@
 import type { Catalog } from "@mqb/sql/unstable";
+import { checksums } from "./checksums.ts";
 
 /** The tables of a publication. Like a mirror, it takes partitions for their partitioned table. */
 const PUBLISHED_TABLES = `
@@ -14,4 +15,5 @@ export const catalog: Catalog = {
     WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'`,
   nameSettings: "SELECT current_schema(), 0",
   publishedTables: PUBLISHED_TABLES,
+  checksums,
 };

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, isJsonArray, isJsonObject, JsonNumber, type JsonValue, parseJson } from "@mqb/json";
 import type { ReadableColumn } from "@mqb/sdk/commands";
 import {
@@ -44,6 +45,15 @@ export function columnCanonicalizer(compareAs: ColumnInfo, stored: ColumnInfo | 
   const isPadded = compareAs.neutral?.kind !== "binary" && [compareAs, stored].some((one) => readableOf(one)?.isPadded);
   const suffix = isPadded ? PADDING : INSIGNIFICANT.get(stored?.base === BPCHAR ? BPCHAR : compareAs.base);
   return suffix ? (value) => convert(value).replace(suffix, "") : convert;
+}
+
+/** Whether two columns in databases of one dialect have equal values wherever they print the same text. */
+export function isComparableAsText(source: ColumnInfo, target: ColumnInfo): boolean {
+  if (source.base === target.base && isDeepStrictEqual(source.neutral, target.neutral)) return true;
+
+  const kind = source.neutral?.kind;
+  const isPlain = kind === "integer" || kind === "decimal" || kind === "string";
+  return isPlain && kind === target.neutral?.kind && source.base !== BPCHAR && target.base !== BPCHAR;
 }
 
 /** Converts the values of a column that a connector reads to the form that they had when they were written to it. */

@@ -2,13 +2,22 @@ import { hash } from "node:crypto";
 import type { RowDifference, TableComparison } from "@mqb/host";
 import { isJsonObject, parseJson } from "@mqb/json";
 import { type ColumnInfo, type Conversion, type Conversions, convertValue, type TableInfo } from "@mqb/sql/unstable";
-import { columnCanonicalizer } from "./canonical.ts";
+import { columnCanonicalizer, isComparableAsText } from "./canonical.ts";
+import { excludeEqualRows, type Remainder, type SummedTable } from "./checksums.ts";
 import { RowDiff, type Unmatched } from "./row-diff.ts";
 
 export interface OpenTable {
   readonly info: TableInfo;
-  /** Passes each row to `onRow` as a JSON object, with the names of the columns that hold the JSON value `null`. */
-  scan(onRow: (row: Uint8Array, jsonNulls?: readonly string[]) => void, signal: AbortSignal): Promise<void>;
+  /**
+   * Passes each row to `onRow` as a JSON object, with the names of the columns that hold the JSON value `null`.
+   * @param where Only with `summed`: a SQL condition that selects rows.
+   */
+  scan(
+    onRow: (row: Uint8Array, jsonNulls?: readonly string[]) => void,
+    signal: AbortSignal,
+    where?: string,
+  ): Promise<void>;
+  readonly summed?: SummedTable | undefined;
   /** Those of a target apply to the values of the source before they are compared. */
   readonly conversions?: Conversions | undefined;
 }
@@ -22,7 +31,7 @@ const MAX_MEMORY_BYTES = 8 * 1024 * 1024;
 const MAX_KEY_LENGTH = 200;
 const MAX_VALUE_LENGTH = 24;
 
-/** Reads both tables once, in any order, so the result does not depend on their collations. */
+/** Reads the rows that may differ in any order, so the result does not depend on the collations of the tables. */
 export async function compareTable(
   source: OpenTable,
   target: OpenTable | undefined,
@@ -39,9 +48,13 @@ export async function compareTable(
   const isKey = (column: ColumnInfo): boolean => key?.includes(column) ?? true;
   const [keys, values] = [columns.filter(isKey), columns.filter((column) => !isKey(column))];
 
+  const remainder = target && (await compareChecksums(source, target, { columns, keys, counterpart }, signal));
   const diff = new RowDiff(MAX_MEMORY_BYTES);
   const failed = new AbortController();
   const scan = async (table: OpenTable, sign: number, stored: (column: ColumnInfo) => ColumnInfo | undefined) => {
+    if (remainder && !remainder.conditions) return remainder.equalRows;
+
+    const where = remainder?.conditions?.[table === source ? 0 : 1];
     const conversion = (column: ColumnInfo): Conversion | undefined =>
       table === source && counterpart(column) ? target?.conversions?.(counterpart(column)!, column.neutral) : undefined;
     const encoder = (list: readonly ColumnInfo[], maxLength: number) =>
@@ -54,15 +67,19 @@ export async function compareTable(
         maxLength,
       );
     const [encodeKey, encodeValues] = [encoder(keys, MAX_KEY_LENGTH), encoder(values, MAX_VALUE_LENGTH)];
-    let rows = 0;
+    let rows = remainder?.equalRows ?? 0;
     try {
-      await table.scan((bytes, nulls) => {
-        signal.throwIfAborted();
-        failed.signal.throwIfAborted();
-        const row = parseJson(bytes);
-        diff.add(encodeKey(row, nulls), encodeValues(row, nulls), sign);
-        rows++;
-      }, signal);
+      await table.scan(
+        (bytes, nulls) => {
+          signal.throwIfAborted();
+          failed.signal.throwIfAborted();
+          const row = parseJson(bytes);
+          diff.add(encodeKey(row, nulls), encodeValues(row, nulls), sign);
+          rows++;
+        },
+        signal,
+        where,
+      );
     } catch (error) {
       failed.abort(error);
     }
@@ -91,6 +108,36 @@ export async function compareTable(
   } finally {
     diff.dispose();
   }
+}
+
+/** The columns of the source that are compared. */
+interface ComparedColumns {
+  readonly columns: readonly ColumnInfo[];
+  readonly keys: readonly ColumnInfo[];
+  readonly counterpart: (column: ColumnInfo) => ColumnInfo | undefined;
+}
+
+/** Returns `undefined` if equal checksums would not prove that rows are equal. */
+function compareChecksums(
+  source: OpenTable,
+  target: OpenTable,
+  { columns, keys, counterpart }: ComparedColumns,
+  signal: AbortSignal,
+): Promise<Remainder> | undefined {
+  if (!source.summed || source.summed.checksums !== target.summed?.checksums) return undefined;
+
+  const isComparable = (column: ColumnInfo): boolean => {
+    const stored = counterpart(column);
+    return stored !== undefined && isComparableAsText(column, stored) && !target.conversions?.(stored, column.neutral);
+  };
+  if (!columns.every(isComparable)) return undefined;
+
+  const stored = (list: readonly ColumnInfo[]): ColumnInfo[] => list.map((column) => counterpart(column)!);
+  return excludeEqualRows(
+    { ...source.summed, columns, key: keys },
+    { ...target.summed, columns: stored(columns), key: stored(keys) },
+    signal,
+  );
 }
 
 /** A name may differ in case, unless that target column belongs to another source column. */

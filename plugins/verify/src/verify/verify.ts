@@ -55,13 +55,15 @@ async function openTable(side: Side, info: TableInfo, isOwnRowsOnly: boolean): P
       }, signal);
     return { info, scan };
   }
-  const { database, conversions } = side;
-  const from = isOwnRowsOnly && info.ownRows ? `SELECT * FROM ${info.ownRows}` : info;
-  const scan: OpenTable["scan"] = async (onRow, signal) => {
-    const prepared = await database.prepareScan({ from, rfc3339: false });
+  const { database, conversions, catalog } = side;
+  const ownRows = isOwnRowsOnly ? info.ownRows : undefined;
+  const scan: OpenTable["scan"] = async (onRow, signal, where) => {
+    const rows = ownRows ? { from: `SELECT * FROM ${ownRows} WHERE ${where ?? "1 = 1"}` } : { from: info, where };
+    const prepared = await database.prepareScan({ ...rows, rfc3339: false });
     await prepared.run(async ({ bytes, starts, ends, jsonNulls }) => {
       for (const [index, start] of starts.entries()) onRow(bytes.subarray(start, ends[index]), jsonNulls?.get(index));
     }, signal);
   };
-  return { info, scan, conversions };
+  const { checksums } = catalog;
+  return { info, scan, conversions, summed: checksums && { database, checksums, from: ownRows ?? info.sql } };
 }

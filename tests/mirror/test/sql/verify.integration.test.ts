@@ -1,7 +1,15 @@
 import { silentLogger } from "@mqb/sdk";
 import { verifyTables } from "@mqb/verify";
-import { expect, it } from "vitest";
-import { createDatabase, type Database, drain, isPostgres, registry } from "../../../sql/test/databases.ts";
+import { describe, expect, it, onTestFinished } from "vitest";
+import {
+  createDatabase,
+  type Database,
+  drain,
+  isPostgres,
+  openDatabase,
+  registry,
+  serverUrl,
+} from "../../../sql/test/databases.ts";
 import { createMirror } from "../../../sql/test/mirror.ts";
 
 function verify(source: Database, target: Database, overrides: object = {}) {
@@ -63,6 +71,91 @@ it.each([
     'missing {"id":"c"} ',
   ]);
   expect(u).toMatchObject({ targetExists: false });
+});
+
+describe("between PostgreSQL databases", () => {
+  async function compare(before: readonly string[], after: readonly string[]) {
+    const [source, target] = [await createDatabase("postgres", ...before), await createDatabase("postgres", ...after)];
+    const [report] = await verify(source, target);
+    return {
+      ...report!,
+      examples: report!.examples.map(({ kind, key, columns }) => `${kind} ${key} ${columns}`).sort(),
+    };
+  }
+
+  it("finds a few differing rows among many equal ones", async () => {
+    const table = [
+      "CREATE TABLE t (id int PRIMARY KEY, v text)",
+      "INSERT INTO t SELECT i, i FROM generate_series(1, 20000) i",
+    ];
+    const changes = [
+      "UPDATE t SET v = 16 - id WHERE id IN (7, 9)",
+      "DELETE FROM t WHERE id = 19999",
+      "INSERT INTO t VALUES (0, ''), (-1, '')",
+    ];
+    expect(await compare(table, table)).toMatchObject({ equal: true, sourceRows: 20_000, targetRows: 20_000 });
+    expect(await compare(table, [...table, ...changes])).toMatchObject({
+      sourceRows: 20_000,
+      targetRows: 20_001,
+      examples: [
+        'changed {"id":"7"} v',
+        'changed {"id":"9"} v',
+        'extra {"id":"-1"} ',
+        'extra {"id":"0"} ',
+        'missing {"id":"19999"} ',
+      ],
+    });
+  });
+
+  it.each([
+    ["NULL and an empty string", "NULL::text, 1", "''::text, 1", false],
+    ["a moved separator", "'a,b', 'c'", "'a', 'b,c'", false],
+    ["NULL and JSON's null", "NULL::jsonb, 1", "'null'::jsonb, 1", false],
+    ["adjacent doubles", "0.1::float8, 1", "0.10000000000000002::float8, 1", false],
+    ["a space that only one type ignores", "'a '::text, 1", "'a '::char(2), 1", false],
+    ["the same text as a string and as JSON", `'"a"'::text, 1`, `'"a"'::jsonb, 1`, false],
+    ["NULL and an empty array", "NULL::int[], 1", "'{}'::int[], 1", false],
+    ["the masks of an address", "'10.0.0.1/8'::inet, 1", "'10.0.0.1/9'::inet, 1", false],
+    ["equal intervals of different units", "'1 day'::interval, 1", "'24 hours'::interval, 1", false],
+    ["a type without a binary format", "'=r/mqb'::aclitem, 1", "'=r/mqb'::aclitem, 1", true],
+    ["two spellings of a number", "1.50, 1", "1.5, 1", true],
+    ["two spellings of JSON", `'{"a":1,"b":2}'::json, 1`, `'{"b": 2, "a": 1}'::json, 1`, true],
+    ["different types", "true, 1::int2", "1, 1::int8", true],
+  ])("compares %s by value", async (_, before, after, equal) => {
+    const table = (values: string) => [`CREATE TABLE t (a, b) AS VALUES (${values})`];
+    expect(await compare(table(before), table(after))).toMatchObject({ equal, sourceRows: 1, targetRows: 1 });
+  });
+
+  it("matches columns by name, and counts repeated rows", async () => {
+    const source = ["CREATE TABLE t (a, b) AS VALUES (1, 2), (3, 3), (3, 3), (4, 4)"];
+    const target = ["CREATE TABLE t (b, a) AS VALUES (1, 2), (4, 4), (4, 4), (4, 4)"];
+    expect(await compare(source, target)).toMatchObject({ missing: 3, extra: 3, sourceRows: 4, targetRows: 4 });
+  });
+
+  it("does not depend on the settings of a database", async () => {
+    const table = (value: string) =>
+      `CREATE TABLE t (id, v, at) AS VALUES (1, ${value}::float8, timestamptz '2031-04-05 06:00Z')`;
+    const source = await createDatabase("postgres", table("0.1"));
+    const target = await createDatabase("postgres", table("0.1"));
+    for (const db of [source, target]) await db.query(`ALTER DATABASE ${db.name} SET extra_float_digits = -10`);
+    await target.query(`ALTER DATABASE ${target.name} SET timezone = 'Asia/Tokyo'`);
+    expect(await verify(source, target)).toMatchObject([{ equal: true }]);
+
+    await target.query("UPDATE t SET v = 0.10000001");
+    expect(await verify(source, target)).toMatchObject([{ equal: false }]);
+    await target.query("UPDATE t SET v = 0.1, at = at - interval '9 hours'");
+    expect(await verify(source, target)).toMatchObject([{ equal: false }]);
+  });
+
+  it("finds text that has the same bytes in another encoding", async () => {
+    const source = await createDatabase("postgres", "CREATE TABLE t AS VALUES ('ä')");
+    const name = `${source.name}_latin1`;
+    await source.query(`CREATE DATABASE ${name} TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'`);
+    onTestFinished(async () => void (await source.query(`DROP DATABASE ${name} WITH (FORCE)`)));
+    const url = serverUrl("postgres", name);
+    await (await openDatabase({ url })).execute("CREATE TABLE t AS VALUES (chr(195) || chr(164))", []);
+    expect(await verify(source, { ...source, url })).toMatchObject([{ missing: 1, extra: 1 }]);
+  });
 });
 
 it("counts equal rows of a table without a key", async () => {
