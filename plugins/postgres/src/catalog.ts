@@ -9,7 +9,7 @@ import {
 } from "@mqb/sql/unstable";
 import type pg from "pg";
 import { COPIES_AS_INSERTS } from "./client/copy.ts";
-import { preparedRows, rawRows } from "./client/query.ts";
+import { isBehindPooler, preparedRows, rawRows } from "./client/query.ts";
 import { neutralType } from "./column-types.ts";
 import type { PgType } from "./convert.ts";
 
@@ -73,6 +73,25 @@ const HAS_INDEPENDENT_ROWS = `NOT relhasrules
   AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND indpred IS NOT NULL)`;
 
 /**
+ * See `TableInfo.takesConcurrentUpserts`. Foreign keys in either direction have triggers. A function in a policy, a
+ * constraint or a domain may read other rows, and a default that calls one may depend on when it runs. Every upsert has
+ * values for the key, so its defaults do not matter. Serializable transactions could fail each other.
+ */
+const TAKES_CONCURRENT_UPSERTS = String.raw`relkind = 'r' AND NOT relhasrules AND NOT relrowsecurity
+  AND current_setting('default_transaction_isolation') <> 'serializable'
+  AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid)
+  AND (SELECT count(*) FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) = 1
+  AND NOT EXISTS (
+    SELECT FROM pg_constraint k JOIN pg_depend ON classid = k.tableoid AND objid = k.oid
+    WHERE conrelid = c.oid AND refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass))
+  AND NOT EXISTS (
+    SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND (
+      (SELECT typtype FROM pg_type WHERE oid = atttypid) = 'd'
+      OR (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ '[\w"]\(|CURRENT_|LOCALTIME') AND NOT EXISTS (
+        SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND attnum = ANY (indkey[:indnkeyatts - 1]))))`;
+
+/**
  * See `ColumnInfo.optionalIn`. The defaults of a view or foreign table are not all in the catalog, and a rule would
  * repeat their expressions. A trigger for UPDATE OF also fires if a column is assigned its own value.
  */
@@ -91,7 +110,7 @@ const FEATURES = namedTable(`${KEYS}, ${OPTIONAL_IN}, ${SEQUENCE_COLUMNS},
   EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), relkind = 'r' AND relhassubclass,
   relkind <> 'v' AND EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_type = '2')
     OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND NOT indimmediate),
-  ${COPIES_AS_INSERTS}, ${HAS_INDEPENDENT_ROWS}`);
+  ${COPIES_AS_INSERTS}, ${HAS_INDEPENDENT_ROWS}, ${TAKES_CONCURRENT_UPSERTS}`);
 
 /**
  * Describes a table or view. Tries the exact name first, and then its lowercase form. A name without a schema is
@@ -110,6 +129,7 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
     rejectsUpserts = false,
     copiesAsInserts = false,
     hasIndependentRows = false,
+    takesConcurrentUpserts = false,
   ] = flags.map((value) => value === "t");
   const keys = JSON.parse(keyList ?? "[]") as [isPrimary: boolean, columns: string[]][];
   const uniqueKeys = keys.map(([, names]) => names);
@@ -124,6 +144,8 @@ export async function describe(client: pg.ClientBase, name: TableName): Promise<
     sql,
     hasForeignKeys,
     hasIndependentRows,
+    // A pooler may have only one connection to the server.
+    takesConcurrentUpserts: takesConcurrentUpserts && !isBehindPooler(client),
     ownRows,
     rejectsUpserts,
     copiesAsInserts,

@@ -80,3 +80,17 @@ it("column names may contain uppercase letters, keywords, quotes and special cha
     expect(await rows('SELECT count(*) FROM "Shop"."Copy"')).toEqual([["2"]]);
   }
 });
+
+it.each([
+  ["in one statement", []],
+  ["after a rejection", [String.raw`{"id":9,"j":1,"b":"\u0000"}`]],
+])("writes every kind of value to json and jsonb columns %s", async (_, invalid) => {
+  const values = [String.raw`{"a": ["\"\\", "é😀", 1.50]}`, '"NULL"', '""', "[]", "false", "1", "null"];
+  const payloads = values.map((value, id) => `{"id":${id},"j":${value},"b":${value}}`);
+  await rows("DROP TABLE IF EXISTS documents; CREATE TABLE documents (id int, j json, b jsonb)");
+  const sink = { url: database.url, table: "documents", columns: "auto", json_strings: "keep" };
+
+  expect([...(await send(sink, [...payloads, ...invalid])).keys()]).toEqual(invalid.map(() => values.length));
+  const stored = values.map((value) => (value === "null" ? [null, null] : [value, value]));
+  expect(await rows("SELECT j, b FROM documents ORDER BY id")).toEqual(stored);
+});

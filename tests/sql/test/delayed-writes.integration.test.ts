@@ -98,3 +98,19 @@ describe.each([
     expect(await db.query("SELECT v FROM t")).toEqual([expect.stringMatching(/^30s?$/)]);
   });
 });
+
+it.each([0, 399])("a delayed half of a batch does not overwrite a newer version of row %i", async (k) => {
+  const db = await createDatabase("postgres", "CREATE TABLE t (k int PRIMARY KEY, v text)");
+  const proxy = await holdingProxy(db);
+  const options = { columns: "auto", key: "k" };
+  const [old, restarted] = [await openSink(proxy, options), await openSink(db, options)];
+  const batch = (v: string) => Array.from({ length: 400 }, (_, i) => JSON.stringify({ k: i, v: i === k ? v : "" }));
+  proxy.holdFrom(/version 5/);
+  const delayed = old.send(...batch("version 5"));
+  await expect.poll(proxy.held).toContain("version 5");
+
+  expect(await restarted.send(JSON.stringify({ k, v: "version 6" }))).toEqual(["ok"]);
+  await proxy.release();
+  expect((await delayed)[k]).toMatch(/^connection/);
+  expect(await db.query(`SELECT v FROM t WHERE k = ${k}`)).toEqual(["version 6"]);
+});

@@ -92,6 +92,8 @@ export interface ValueWriter {
   bound(value: number, bound: Bound): void;
 }
 
+export type BeforeCommit = () => Promise<void>;
+
 /** Collects the rows of one atomic write. `execute` throws any error of an encoder. */
 export interface BulkWriter extends ValueWriter {
   /**
@@ -99,8 +101,12 @@ export interface BulkWriter extends ValueWriter {
    * records or values, never both. Absent if the server cannot parse records, or parses values faster.
    */
   record?(bytes: Buffer, start: number, end: number): void;
-  /** Writes the rows atomically. Called once. */
-  execute(signal: AbortSignal): Promise<Duplicates>;
+  /**
+   * Writes the rows atomically. Called once.
+   * @param beforeCommit Only for an upsert into a table that `takesConcurrentUpserts`. Called when the rows are written.
+   * The commit waits for its result, and a rejection rolls the rows back.
+   */
+  execute(signal: AbortSignal, beforeCommit?: BeforeCommit): Promise<Duplicates>;
 }
 
 export interface PreparedLookup {

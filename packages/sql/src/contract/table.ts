@@ -13,6 +13,11 @@ export interface TableInfo {
    * index or exclusion constraint. Upserts of different keys may then be reordered. Default: `false`.
    */
   readonly hasIndependentRows?: boolean;
+  /**
+   * An upsert reads and locks only the row of its key, and stores the same values whenever it runs. The driver also
+   * supports `beforeCommit` of `BulkWriter.execute`. Default: `false`.
+   */
+  readonly takesConcurrentUpserts?: boolean;
   /** The name of a MySQL engine, such as MyISAM, whose writes a rollback does not undo. */
   readonly nonTransactionalEngine?: string | undefined;
   /** Replaces `sql` in SELECT, UPDATE and DELETE to exclude the rows of the tables that inherit from this one. */

@@ -8,6 +8,7 @@ import type { BatchWriter } from "./attempt.ts";
 import { changeModeOf, logsChanges, writesColumns } from "./mode.ts";
 import { SqlPublisher } from "./publisher.ts";
 import { reclassify } from "./reclassify.ts";
+import { Halves } from "./rows/halves.ts";
 import { type Loaded, SchemaCache } from "./schema-cache.ts";
 import { TableSchema } from "./schema/table-schema.ts";
 import type { TableSetup, TableState } from "./table-setup.ts";
@@ -24,6 +25,7 @@ export function openTable(setup: TableSetup, states: Map<string, TableState>): S
     sourceTables: new Set<string>(),
     addedColumns: new AddedColumns(),
     schemaState: { inferred: new Map() },
+    halves: new Halves(context.clock, target),
   };
   if (states.size < MAX_TABLE_STATES) states.set(table.written, state);
   const mode = changeModeOf(config, context);

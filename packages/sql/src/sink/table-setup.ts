@@ -1,5 +1,6 @@
 import type { OpenContext } from "@mqb/sdk";
 import type { AddedColumns } from "./added-columns.ts";
+import type { Halves } from "./rows/halves.ts";
 import type { SchemaSetup, SchemaState } from "./schema/setup.ts";
 import type { TableSchema } from "./schema/table-schema.ts";
 import type { TableVersions } from "./table-versions.ts";
@@ -11,6 +12,7 @@ export interface TableState {
   readonly sourceTables: Set<string>;
   readonly addedColumns: AddedColumns;
   readonly schemaState: SchemaState;
+  readonly halves: Halves;
 }
 
 export interface TableSetup extends Omit<SchemaSetup, "schemaState" | "mode"> {

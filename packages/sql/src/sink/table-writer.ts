@@ -110,6 +110,12 @@ async function payloadWriter(sink: Sink, { sql, columns }: TableInfo, signal: Ab
   return rowWriter(payloadRows(await database.prepareInsert(plan, signal)));
 }
 
+/** Stored positions and loads write in the transaction of a reserved connection. */
+function mayUseTwoConnections({ config, context, database, pool }: Sink, info: TableInfo): boolean {
+  const isPooled = database === pool && config.max_connections !== 1;
+  return isPooled && info.takesConcurrentUpserts === true && !context.routeInput?.changes;
+}
+
 function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWriter {
   const { config, context, database, target, warnings, sourceTables } = sink;
   const { sql, columns } = info;
@@ -141,7 +147,8 @@ function columnWriter(sink: Sink, info: TableInfo, types: FieldTypes): BatchWrit
   const updatesRows = upsertKey.length > 0 && !skipsDuplicates;
   const isOptional = ({ optionalIn }: ColumnInfo): boolean =>
     optionalIn === "upserts" || (optionalIn === "inserts" && !updatesRows);
-  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered, isOptional }));
+  const halves = updatesRows && mayUseTwoConnections(sink, info) ? sink.halves : undefined;
+  const writeRows = rowWriter(new ColumnRows({ ...setup, prepare, target, isOrdered, isOptional, halves }));
   const mayPipe = key.length === 0 && info.copiesAsInserts && allowsCopyPipe(config, sink.dialect);
   if (sink.mode !== "apply") {
     if (!mayPipe) return writeRows;

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import {
+  type BeforeCommit,
   type ColumnInfo,
   type Duplicates,
   type InsertPlan,
@@ -10,12 +11,12 @@ import {
   sqlErrors,
   type TableInfo,
 } from "@mqb/sql/unstable";
+import type pg from "pg";
 import { parameterTypes } from "../catalog.ts";
 import { binaryRows, copiesAsInserts, copyIn } from "../client/copy.ts";
 import type { Connections } from "../client/pool.ts";
 import { numbered, raw, statementName } from "../client/query.ts";
 import {
-  type Conversion,
   checked,
   columnEncoder,
   conversionOf,
@@ -26,15 +27,21 @@ import {
   tokenEncoder,
   withoutQuotes,
 } from "../convert.ts";
+import { jsonTypeOf } from "./json-array.ts";
 import { type Defaults, HAS_OPTIONAL_VALUE, passFlags, updateOfPresent, valueOrDefault } from "./optional-columns.ts";
-import { columnArrays, RecordRows, TextRows, type TextStatement } from "./text-rows.ts";
+import { columnArrays, RecordRows, type RunRecords, TextRows, type TextStatement } from "./text-rows.ts";
 import { unnested } from "./unnest.ts";
 
 type TemplatePlan = Extract<InsertPlan, { readonly kind: "template" }>;
 type ColumnsPlan = Extract<InsertPlan, { readonly kind: "columns" }>;
 /** The pool, or the one connection of a transaction. */
 type Lender = Pick<Connections, "use" | "overwrite">;
-type Values = Pick<TextStatement, "encoders" | "conversions">;
+type Values = Pick<TextStatement, "encoders" | "conversions" | "jsonTypes">;
+type Write = <T>(
+  statement: (client: pg.PoolClient) => Promise<T>,
+  signal: AbortSignal,
+  beforeCommit?: BeforeCommit,
+) => Promise<T>;
 
 const TEXT: PgType = { sql: "pg_catalog.text", base: "pg_catalog.text" };
 const FLAGS: PgType = { sql: "pg_catalog.varbit", base: "pg_catalog.varbit" };
@@ -122,23 +129,30 @@ export function prepareColumns(pool: Lender, plan: ColumnsPlan, defaults: Defaul
   const sql = `${into} ${selection(plan, types, defaults, keepsStoredValues)}${tail}`;
   const write = writerOf(pool, updatesRows);
   const isNamed = optional ? claimName(pool, sql) : !takesFlags;
-  const statement = arrayStatement(write, sql, values, parameters, skipsDuplicates, isNamed);
+  const statement = arrayStatement(
+    write,
+    sql,
+    { ...values, jsonTypes: types.map(jsonTypeOf) },
+    parameters,
+    skipsDuplicates,
+    isNamed,
+  );
   if (skipsDuplicates) return { ...textInsert(statement), takesFlags };
 
   const insert = explainIdentityConflict({ ...textInsert(statement), takesFlags }, columns, key);
-  if (optional || takesFlags || !prefersRecords(types, values.conversions)) return insert;
+  if (optional || takesFlags || !prefersRecords(types)) return insert;
 
   const whole = `${into} ${list(names)} FROM json_populate_recordset(NULL::${table}, $1)${tail}`;
   const name = statementName(whole);
-  const runRecords = (json: Buffer, signal: AbortSignal) =>
-    write(async (client) => void (await raw(client, whole, [json], name)), signal);
+  const runRecords: RunRecords = (json, signal, beforeCommit) =>
+    write(async (client) => void (await raw(client, whole, [json], name)), signal, beforeCommit);
   return { ...insert, bulk: () => new RecordRows(statement, runRecords) };
 }
 
 /** Whether rows are better sent as JSON records than as one array for each column. */
-function prefersRecords(types: readonly PgType[], conversions: readonly Conversion[]): boolean {
-  // The server parses arrays of scalars faster than records.
-  if (types.every(isElement) && !conversions.includes("encoded")) return false;
+function prefersRecords(types: readonly PgType[]): boolean {
+  // The server parses arrays of scalars and of JSON faster than records.
+  if (types.every(isElement)) return false;
   // json_populate_recordset does not decode hex, and reports an invalid regclass value like a missing table.
   return !types.some(({ base }) => /\.(?:bytea$|reg)/.test(base));
 }
@@ -175,8 +189,15 @@ function claimName(pool: Lender, sql: string): boolean {
 }
 
 /** An insert that arrives late can only repeat a row, so it commits by itself. */
-function writerOf(pool: Lender, mayOverwrite: boolean): Lender["overwrite"] {
-  return (statement, signal) => (mayOverwrite ? pool.overwrite(statement, signal) : pool.use(statement, signal));
+function writerOf(pool: Lender, mayOverwrite: boolean): Write {
+  if (!mayOverwrite) return (statement, signal) => pool.use(statement, signal);
+
+  return (statement, signal, beforeCommit) =>
+    pool.overwrite(async (client) => {
+      const result = await statement(client);
+      await beforeCommit?.();
+      return result;
+    }, signal);
 }
 
 /** Replaces the error raised by the guard in `updateOf`. */
@@ -207,7 +228,7 @@ function copyInsert(pool: Lender, sql: string, values: Values): PreparedInsert {
 
 /** @param columns The column of each parameter, for errors. */
 function arrayStatement(
-  write: Lender["overwrite"],
+  write: Write,
   sql: string,
   values: Values,
   columns: readonly string[] = [],
@@ -222,9 +243,15 @@ function arrayStatement(
   return {
     ...values,
     form: "arrays",
-    async run(texts, signal, rows) {
-      const arrays = texts.map((elements) => `{${elements.toString("utf8", 0, elements.length - 1)}}`);
-      const { rowCount } = await write((client) => raw(client, sql, arrays, name).catch(nameColumn), signal);
+    async run(texts, signal, rows, beforeCommit) {
+      const arrays = texts.map((elements, value) =>
+        values.jsonTypes?.[value] ? elements : `{${elements.toString("utf8", 0, elements.length - 1)}}`,
+      );
+      const { rowCount } = await write(
+        (client) => raw(client, sql, arrays, name).catch(nameColumn),
+        signal,
+        beforeCommit,
+      );
       return skipsDuplicates ? rows - rowCount : undefined;
     },
   };

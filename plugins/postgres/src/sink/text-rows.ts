@@ -1,6 +1,7 @@
 import { FieldKind } from "@mqb/json";
 import { GrowingBuffer } from "@mqb/sdk/unstable";
 import {
+  type BeforeCommit,
   type Bound,
   type BulkWriter,
   copyVerbatim,
@@ -10,6 +11,7 @@ import {
   type Kind,
 } from "@mqb/sql/unstable";
 import { type Conversion, quoteElement } from "../convert.ts";
+import { JsonArray, type JsonType } from "./json-array.ts";
 
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
@@ -28,7 +30,9 @@ export interface TextStatement {
   readonly form: "lines" | "arrays";
   readonly encoders: readonly Encoder[];
   readonly conversions: readonly Conversion[];
-  run(texts: readonly Buffer[], signal: AbortSignal, rows: number): Promise<Duplicates>;
+  /** For `arrays`: set for each column whose array is a `JsonArray` instead, and whose encoder changes no value. */
+  readonly jsonTypes?: readonly (JsonType | undefined)[];
+  run(texts: readonly Buffer[], signal: AbortSignal, rows: number, beforeCommit?: BeforeCommit): Promise<Duplicates>;
 }
 
 /** Writes rows in the server's text format. Fields whose JSON is already in that format are copied without encoding. */
@@ -36,6 +40,7 @@ export class TextRows implements BulkWriter {
   private readonly statement: TextStatement;
   private readonly isLines: boolean;
   private readonly texts: GrowingBuffer[];
+  private readonly jsonArrays: readonly (JsonArray | undefined)[];
   private failure: unknown;
   private rows = 0;
 
@@ -43,10 +48,17 @@ export class TextRows implements BulkWriter {
     this.statement = statement;
     this.isLines = statement.form === "lines";
     this.texts = this.isLines ? [new GrowingBuffer()] : statement.encoders.map(() => new GrowingBuffer());
+    this.jsonArrays = statement.encoders.map((_, value) => jsonArrayFor(statement, value));
   }
 
   field(value: number, kind: Kind, bytes: Buffer, start: number, end: number): void {
     const { isLines, statement } = this;
+    const json = this.jsonArrays[value];
+    if (json) {
+      json.add(bytes, start, end);
+      if (value === 0) this.rows++;
+      return;
+    }
     if (isVerbatim(statement.conversions[value]!, kind, bytes, start, end)) {
       // An element keeps its quotes.
       const quote = isLines && kind === FieldKind.string ? 1 : 0;
@@ -66,18 +78,21 @@ export class TextRows implements BulkWriter {
 
   bound(value: number, bound: Bound): void {
     const text = bound as string | null | undefined;
+    if (value === 0) this.rows++;
+    const json = this.jsonArrays[value];
+    if (json) {
+      json.addText(text);
+      return;
+    }
+
     this.textOf(value).text(this.isLines ? copyField(text) : element(text));
     this.textOf(value).byte(this.delimiterAfter(value));
-    if (value === 0) this.rows++;
   }
 
-  async execute(signal: AbortSignal): Promise<Duplicates> {
+  async execute(signal: AbortSignal, beforeCommit?: BeforeCommit): Promise<Duplicates> {
     if (this.failure !== undefined) throw this.failure;
-    return await this.statement.run(
-      this.texts.map((text) => text.written()),
-      signal,
-      this.rows,
-    );
+    const texts = this.texts.map((text, value) => (this.jsonArrays[value] ?? text).written());
+    return await this.statement.run(texts, signal, this.rows, beforeCommit);
   }
 
   private textOf(value: number): GrowingBuffer {
@@ -90,12 +105,14 @@ export class TextRows implements BulkWriter {
   }
 }
 
+export type RunRecords = (json: Buffer, signal: AbortSignal, beforeCommit?: BeforeCommit) => Promise<void>;
+
 /** Also takes whole records, which it passes to another statement as one JSON array. */
 export class RecordRows extends TextRows {
   private readonly records = new GrowingBuffer();
-  private readonly runRecords: (json: Buffer, signal: AbortSignal) => Promise<void>;
+  private readonly runRecords: RunRecords;
 
-  constructor(statement: TextStatement, runRecords: (json: Buffer, signal: AbortSignal) => Promise<void>) {
+  constructor(statement: TextStatement, runRecords: RunRecords) {
     super(statement);
     this.runRecords = runRecords;
   }
@@ -106,19 +123,30 @@ export class RecordRows extends TextRows {
     records.copy(bytes, start, end);
   }
 
-  override async execute(signal: AbortSignal): Promise<Duplicates> {
-    if (this.records.length === 0) return await super.execute(signal);
+  override async execute(signal: AbortSignal, beforeCommit?: BeforeCommit): Promise<Duplicates> {
+    if (this.records.length === 0) return await super.execute(signal, beforeCommit);
     this.records.byte(CLOSE_ARRAY);
-    await this.runRecords(this.records.written(), signal);
+    await this.runRecords(this.records.written(), signal, beforeCommit);
   }
 }
 
 /** Returns encoded rows in the form `arrays`. Joining strings is several times faster than appending each to a buffer. */
-export function columnArrays({ encoders }: TextStatement, rows: readonly (readonly Bound[])[]): Buffer[] {
-  return encoders.map((_, value) => {
+export function columnArrays(statement: TextStatement, rows: readonly (readonly Bound[])[]): Buffer[] {
+  return statement.encoders.map((_, value) => {
+    const json = jsonArrayFor(statement, value);
+    if (json) {
+      for (const row of rows) json.addText(row[value] as string | null | undefined);
+      return json.written();
+    }
+
     const elements = rows.map((row) => element(row[value] as string | null | undefined));
     return Buffer.from(`${elements.join(",")},`);
   });
+}
+
+function jsonArrayFor({ jsonTypes }: TextStatement, value: number): JsonArray | undefined {
+  const type = jsonTypes?.[value];
+  return type && new JsonArray(type);
 }
 
 /** Like `copyVerbatim` for a COPY field, but also accepts the common escapes: COPY has them too, or needs none. */

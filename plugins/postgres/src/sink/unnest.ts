@@ -3,7 +3,7 @@ import { isElement, type PgType, quoteElement } from "../convert.ts";
 
 /** Rows passed as one text array per column, which the server expands with `unnest`. */
 export interface Unnested {
-  /** `unnest($1::…, $2::…) AS mqb_values(c0, c1)` */
+  /** `(SELECT unnest($1::…), unnest($2::…)) AS mqb_values(c0, c1)` */
   readonly from: string;
   /** The expression for each value. */
   readonly names: readonly string[];
@@ -13,7 +13,10 @@ export interface Unnested {
 export function unnested(types: readonly PgType[], { ordinal = false }: { readonly ordinal?: boolean } = {}): Unnested {
   const arrays = types.map((type, i) => `$${i + 1}::${isElement(type) ? type.sql : "pg_catalog.text"}[]`);
   const columns = types.map((_, i) => `c${i}`);
-  const from = `unnest(${arrays.join(", ")})${ordinal ? " WITH ORDINALITY" : ""} AS mqb_values(${[...columns, ...(ordinal ? ["n"] : [])].join(", ")})`;
+  // A function in FROM stores all of its rows first, in a temporary file if they exceed `work_mem`.
+  const from = ordinal
+    ? `unnest(${arrays.join(", ")}) WITH ORDINALITY AS mqb_values(${columns.join(", ")}, n)`
+    : `(SELECT ${arrays.map((array) => `unnest(${array})`).join(", ")}) AS mqb_values(${columns.join(", ")})`;
   const names = types.map((type, i) => (isElement(type) ? `mqb_values.c${i}` : `(mqb_values.c${i}::${type.sql})`));
   return { from, names };
 }

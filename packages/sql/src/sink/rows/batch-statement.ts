@@ -1,9 +1,10 @@
 import type { MessageBatch } from "@mqb/sdk";
-import type { Bound, Duplicates, Encoder, PreparedInsert } from "../../contract/statements.ts";
+import type { BeforeCommit, Bound, Duplicates, Encoder, PreparedInsert } from "../../contract/statements.ts";
 import type { ColumnInfo } from "../../contract/table.ts";
 import type { BatchRecords } from "./batch-records.ts";
+import type { Halves } from "./halves.ts";
 import type { RowLayout } from "./row-layout.ts";
-import { EncodedRow, encodeEach, payloadAt, type RowGroup, type Rows } from "./rows.ts";
+import { type BulkGroup, EncodedRow, encodeEach, payloadAt, type RowGroup, type Rows } from "./rows.ts";
 
 /** Prepares the statement for a set of columns, of which a row may lack the last `optional` ones. */
 export type Prepare = (columns: readonly ColumnInfo[], optional: number) => Promise<PreparedInsert>;
@@ -17,6 +18,7 @@ interface StatementSetup {
   /** Prepared for `layout`. */
   readonly insert: PreparedInsert;
   readonly prepare: Prepare;
+  readonly halves: Halves | undefined;
 }
 
 /**
@@ -31,15 +33,28 @@ export class BatchStatement {
     this.setup = setup;
   }
 
-  /** Returns the messages at these batch indices as one group. */
+  /** Returns the messages at these batch indices, which one execution of the statement can write. */
   rowsAt(positions: readonly number[]): Rows {
-    if (!this.setup.insert.bulk) return this.encode(positions);
+    const { insert, halves } = this.setup;
+    if (!insert.bulk) return this.encode(positions);
 
-    const writer = { execute: (signal: AbortSignal) => this.writeBulk(positions, signal) };
-    return { groups: [{ writer, positions, asRows: () => this.encode(positions) }], failed: new Map() };
+    const groups = halves?.of(positions, (part) => this.bulkGroup(part)) ?? [this.bulkGroup(positions)];
+    return { groups, failed: new Map() };
   }
 
-  private writeBulk(positions: readonly number[], signal: AbortSignal): Promise<Duplicates> {
+  private bulkGroup(positions: readonly number[]): BulkGroup {
+    return {
+      writer: { execute: (signal, beforeCommit) => this.writeBulk(positions, signal, beforeCommit) },
+      positions,
+      asRows: () => this.encode(positions),
+    };
+  }
+
+  private async writeBulk(
+    positions: readonly number[],
+    signal: AbortSignal,
+    beforeCommit?: BeforeCommit,
+  ): Promise<Duplicates> {
     const { batch, records, layout, insert } = this.setup;
     const writer = insert.bulk!();
     if (writer.record && positions.every((position) => records.isVerbatim(position))) {
@@ -50,7 +65,7 @@ export class BatchStatement {
     } else {
       for (const position of positions) layout.write(position, insert, writer);
     }
-    return writer.execute(signal);
+    return await writer.execute(signal, beforeCommit);
   }
 
   private encode(candidates: readonly number[]): Rows {

@@ -7,6 +7,7 @@ import { BatchRecords } from "./batch-records.ts";
 import { BatchStatement, type Prepare } from "./batch-statement.ts";
 import type { Mapping } from "./column-map.ts";
 import { Groups, unambiguousKeys } from "./groups.ts";
+import type { Halves } from "./halves.ts";
 import { RecordReader, type RecordSetup } from "./record-reader.ts";
 import { RowLayout } from "./row-layout.ts";
 import type { RowBuilder, Rows } from "./rows.ts";
@@ -21,6 +22,8 @@ export interface ColumnSetup extends RecordSetup {
   readonly isOrdered: (column: ColumnInfo) => boolean;
   /** Whether rows with and without this column can share a statement. */
   readonly isOptional: (column: ColumnInfo) => boolean;
+  /** Set if large groups may be written on two connections. */
+  readonly halves?: Halves | undefined;
 }
 
 /** What the columns of a record demand of its group. */
@@ -104,10 +107,10 @@ export class ColumnRows implements RowBuilder {
     records: BatchRecords,
     positions: readonly number[],
   ): Promise<BatchStatement> {
-    const { columns: table } = this.setup;
+    const { columns: table, halves } = this.setup;
     const layout = new RowLayout(table, records, positions);
     const insert = await this.prepare(layout.columns, layout.optional);
-    return new BatchStatement({ batch, records, table, layout, insert, prepare: this.prepare });
+    return new BatchStatement({ batch, records, table, layout, insert, prepare: this.prepare, halves });
   }
 
   /** A statement with optional columns may contain their defaults, which a migration can change, so it is not cached. */
