@@ -99,7 +99,8 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
   const commitsOvertake = acksIndividually && repliesOvertake(route) && route.input.middlewares.every(isOneToOne);
 
   // On a queue, reading ahead would use up deliveries. On a change stream, the sample would mix tables.
-  const isRereadable = source.orderedCommit && afterNack === "redelivered";
+  const isRereadable = source.orderedCommit && afterNack === "redelivered" && !source.changes && !source.awaitsAcks;
+  const mayPrefetch = isRereadable && route.options.concurrency === 1 && !route.handler && !route.retry;
 
   return {
     afterLastAttempt: route.retry?.store ? "retry" : withoutStore,
@@ -108,7 +109,8 @@ function dependingOnSource(route: PlannedRoute, facts: OpenFacts) {
     givesUp: isDrain || (failIfStuck && finite),
     commitsInOrder: source.orderedCommit && !commitsOvertake,
     readsBufferAtStop: canUnsubscribe && (source.redelivery !== "durable" || source.finishesAtStop === true),
-    mayReadAhead: (isDrain || finite) && isRereadable && !source.changes && !source.awaitsAcks,
+    mayReadAhead: (isDrain || finite) && isRereadable,
+    prefetchThreshold: (mayPrefetch ? route.output.hints.prefetchThreshold : undefined) ?? Number.POSITIVE_INFINITY,
   } as const;
 }
 

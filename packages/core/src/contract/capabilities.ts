@@ -266,6 +266,11 @@ export interface EndpointHints extends EndpointHintsSlot {
    */
   readonly defaultBatchSize?: number | undefined;
   /**
+   * Output: while the sink writes a batch of at least this many messages, the route reads the next one and applies its steps.
+   * The sink still gets one send at a time. It takes effect in a route with cumulative positions and no handler.
+   */
+  readonly prefetchThreshold?: number | undefined;
+  /**
    * Input: what happens when several processes run the route.
    * - `shared`: they divide the messages, as in a queue, a consumer group or behind a load balancer.
    * - `standby`: one reads, and another takes over when it stops. See `OpenContext.acks.standby`.

@@ -25,6 +25,8 @@ export interface DeliveryPolicy extends FailurePolicy {
 
   /** At open: a sink may read ahead to infer column types. See `TableContext.peekInput`. */
   readonly mayReadAhead: boolean;
+  /** At open: see `EndpointHints.prefetchThreshold`. It is infinite if the route must not prefetch. */
+  readonly prefetchThreshold: number;
   /** The route skips the settled messages that a log delivers again after a nack. */
   readonly remembersSettled: boolean;
   /** No component references a batch after its commit, so the source may reuse its memory. */

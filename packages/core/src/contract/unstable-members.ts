@@ -42,7 +42,7 @@ declare module "../plugin.ts" {
 
   interface Publisher {
     /**
-     * Lets an ordered sink encode a queued batch while an earlier one is being written. It must not throw or have visible
+     * Lets a sink encode a queued or prefetched batch while an earlier one is being written. It must not throw or have visible
      * effects: the matching `send` reports errors, and is never called if the route ends first.
      */
     unsafePrepareSend?(batch: MessageBatch): void;

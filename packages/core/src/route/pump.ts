@@ -118,7 +118,7 @@ export class Pump {
     const { assignments, capacityChanged, clock, health, log, plan, policy } = connection;
     const { timers } = this;
 
-    const inFlight = new InFlight({ options: plan.options, writesInTurn: policy.writesInTurn, clock, capacityChanged });
+    const inFlight = new InFlight({ options: plan.options, policy, clock, capacityChanged });
     const phase = new Phase({
       assignments,
       health,

@@ -1,7 +1,9 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { OpenContext } from "../../src/contract/context.ts";
 import { failed } from "../../src/contract/disposition.ts";
 import { MqbError } from "../../src/errors/mqb-error.ts";
+import type { MessageBatch } from "../../src/message/batch.ts";
 import { FakeConsumer, type Step } from "../fakes/consumer.ts";
 import { type HarnessOptions, harness, runToEnd } from "../fakes/harness.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
@@ -82,4 +84,61 @@ it("continues with what has arrived if the source is slow", async () => {
   await h.clock.advance(1000);
   await until(() => h.consumer.acked.length === 2);
   expect(h.peeked).toEqual(["a", "b"]);
+});
+
+/** A running route whose sink has the threshold 2, and finishes its first send when `release` is called. */
+async function prefetching(steps: readonly Step[], options: HarnessOptions<FakeConsumer, FakePublisher> = {}) {
+  const { promise, resolve: release } = Promise.withResolvers<undefined>();
+  const publisher = new FakePublisher(async (batch) => {
+    await promise;
+    return batch.at(0).text() === "bad" ? [failed(INVALID), failed(INVALID)] : undefined;
+  });
+  const prepared: string[] = [];
+  Object.assign(publisher, { unsafePrepareSend: (batch: MessageBatch) => prepared.push(batch.at(0).text()) });
+
+  const h = harness({
+    consumer: new FakeConsumer(steps),
+    publisher: () => publisher,
+    hints: { prefetchThreshold: 2 },
+    ...options,
+    input: { orderedCommit: true, ...options.input },
+    route: { on_error: "fail", ...options.route },
+  });
+  await h.route.start();
+  await until(() => publisher.sent.length === 1);
+  for (let turn = 0; turn < 5; turn++) await nextTurn();
+  return { ...h, publisher, prepared, release: () => release(undefined) };
+}
+
+const PAIRS = [
+  ["a", "b"],
+  ["c", "d"],
+  ["e", "f"],
+];
+
+it("prefetches and prepares one batch during a write, and sends one at a time", async () => {
+  const h = await prefetching(PAIRS);
+  expect([h.consumer.requested.length, h.prepared]).toEqual([2, ["c"]]);
+
+  h.release();
+  await until(() => h.consumer.acked.length === 6);
+  expect(h.publisher).toMatchObject({ sent: PAIRS, mostRunning: 1 });
+});
+
+it("does not send a prefetched batch after a failed one", async () => {
+  const h = await prefetching([["bad", "bad"], ...PAIRS]);
+  h.release();
+  expect(await h.route.done).toMatchObject({ outcome: "failed" });
+  expect([h.prepared, h.publisher.texts, h.consumer.acked]).toEqual([["a"], ["bad", "bad"], []]);
+});
+
+it.each([
+  ["below the threshold", BATCHES, {}],
+  ["from a queue", PAIRS, { input: { orderedCommit: false } }],
+  ["for a sink without the hint", PAIRS, { hints: {} }],
+  ["past max_in_flight_bytes", PAIRS, { route: { max_in_flight_bytes: 2 } }],
+] as const)("does not prefetch %s", async (_, steps, options) => {
+  const h = await prefetching(steps, options);
+  expect(h.consumer.requested).toHaveLength(1);
+  h.release();
 });

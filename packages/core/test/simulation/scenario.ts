@@ -86,6 +86,7 @@ function combineFreely(random: Random) {
     ending,
     stopAtMs: random.int(0, random.pick(200, 3000)),
     retry: random.chance(0.4) ? chooseRetry(random) : undefined,
+    prefetchThreshold: random.pick(1, 1, 5, undefined),
   } as const;
 }
 

@@ -151,6 +151,7 @@ class Simulation {
         publishers.push(publisher);
         return publisher;
       },
+      hints: { prefetchThreshold: scenario.prefetchThreshold },
       output: {
         ordered: scenario.isSinkOrdered,
         idempotent: scenario.sink === "upsert" && { key: ["payload:id"], values: ["payload"] },

@@ -57,8 +57,9 @@ export class Dispatcher {
     const isWithinLimit = batch.length <= allowed;
 
     // Take a place in the order of writes.
+    const isPrefetched = inFlight.mayPrefetch && !inFlight.lookahead.needsMore;
     const turn = inFlight.beginPublishing(batch);
-    if (turn.pending && isWithinLimit) this.prepare(batch);
+    if (isWithinLimit && (isPrefetched || (turn.pending && !inFlight.hasReadAhead))) this.prepare(batch);
 
     // Pass the messages through the handler and the output, until each has its outcome.
     const result = await (isWithinLimit ? this.publish(batch, turn, receipt) : this.publishUpTo(allowed, batch, turn));
@@ -77,8 +78,8 @@ export class Dispatcher {
 
   /** Lets the sink encode a batch while it waits for its turn, if the batch will probably be sent soon and unchanged. */
   private prepare(batch: MessageBatch): void {
-    const { handler, inFlight, phase } = this.context;
-    if (!handler && !inFlight.hasReadAhead && !phase.isEnding) this.output.prepare(batch);
+    const { handler, phase } = this.context;
+    if (!handler && !phase.isEnding) this.output.prepare(batch);
   }
 
   /**

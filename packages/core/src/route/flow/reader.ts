@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { sleep } from "../../contract/abort.ts";
 import { isEndOfInput } from "../../contract/end-of-input.ts";
 import type { Consumer, Delivery } from "../../contract/endpoint.ts";
@@ -41,8 +42,9 @@ export class Reader {
     while (!phase.isEnding) {
       const allowed = remaining() - inFlight.messages;
       if (allowed <= 0 && inFlight.batches === 0) phase.end({ reason: "limit" });
-      else if (allowed > 0 && this.mayRead) await this.read(allowed);
-      else await this.waitForCapacity(allowed);
+      else if (allowed <= 0 || !this.mayRead) await this.waitForCapacity(allowed);
+      else if (inFlight.mayPrefetch) await this.prefetch(allowed);
+      else await this.read(allowed);
 
       const pause = yielder.yieldIfDue();
       if (pause) await pause;
@@ -67,6 +69,14 @@ export class Reader {
     // pauses during a retry, or the calls with later messages would overtake the failed one.
     const waitsForRetry = plan.order.scope === "all" && attempts.isRetrying;
     return !handler.isSaturated && !waitsForRetry;
+  }
+
+  /** Reads the next batch, once the pending send has had the chance to reach the network. */
+  private async prefetch(allowed: number): Promise<void> {
+    const { inFlight, phase } = this.context;
+    inFlight.lookahead.isUsed = true;
+    await nextTurn();
+    if (!phase.isEnding && this.mayRead) await this.read(allowed);
   }
 
   /** @param allowed How many more messages the route's `limit` allows. */

@@ -1,5 +1,6 @@
 import type { RouteOptions } from "../../config/route-options.ts";
 import type { Clock } from "../../util/clock.ts";
+import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { Delivery } from "../../contract/endpoint.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import { Semaphore, Sequencer, type Wakeup } from "../../util/async.ts";
@@ -24,8 +25,7 @@ export interface Receipt {
 
 export interface InFlightSettings {
   readonly options: RouteOptions;
-  /** See `DeliveryPolicy.writesInTurn`. */
-  readonly writesInTurn: boolean;
+  readonly policy: Pick<DeliveryPolicy, "writesInTurn" | "prefetchThreshold">;
   readonly clock: Clock;
   readonly capacityChanged: Wakeup;
 }
@@ -61,6 +61,7 @@ export class InFlight {
   private readonly turns = new Sequencer();
   private nextTurn = 0;
   private nextMessage = 0;
+  private latestLength = 0;
 
   constructor(settings: InFlightSettings) {
     this.settings = settings;
@@ -77,7 +78,14 @@ export class InFlight {
     if (parked.batches > 0 && isWindowFull) return false;
 
     const committing = this.batches - this.publishing - this.held;
-    return (this.hasFreeSlot || this.lookahead.needsMore) && committing < commitConcurrencyLimit && !this.isMemoryFull;
+    const needsBatch = this.hasFreeSlot || this.lookahead.needsMore || this.mayPrefetch;
+    return needsBatch && committing < commitConcurrencyLimit && !this.isMemoryFull;
+  }
+
+  /** Whether the next batch may be read while the sink writes the only one in flight. */
+  get mayPrefetch(): boolean {
+    const isWriting = this.publishing === 1 && this.parked.batches === 0;
+    return isWriting && this.latestLength >= this.settings.policy.prefetchThreshold;
   }
 
   get hasFreeSlot(): boolean {
@@ -88,7 +96,7 @@ export class InFlight {
     return this.bytes >= this.settings.options.maxInFlightBytes;
   }
 
-  /** Whether a peek has caused more batches to be read than the sink can work on. */
+  /** Whether a peek or a prefetch has caused more batches to be read than the sink can work on. */
   get hasReadAhead(): boolean {
     return this.lookahead.isUsed && this.publishing > this.settings.options.concurrency;
   }
@@ -119,8 +127,9 @@ export class InFlight {
   /** Returns the batch's place in the order of writes. If writes are not ordered, the batch need not wait. */
   beginPublishing(batch: MessageBatch): Turn {
     this.publishing += 1;
+    this.latestLength = batch.length;
     this.lookahead.add(batch);
-    return this.settings.writesInTurn ? new Turn(this.turns, this.nextTurn++) : new Turn(new Sequencer(), 0);
+    return this.settings.policy.writesInTurn ? new Turn(this.turns, this.nextTurn++) : new Turn(new Sequencer(), 0);
   }
 
   endPublishing(batch: MessageBatch): void {
@@ -151,7 +160,7 @@ export class InFlight {
     return this.nextMessage - count;
   }
 
-  /** Resolves when `concurrency` has room for the batch. Only a batch that was read ahead for a peek has to wait. */
+  /** Resolves when `concurrency` has room for the batch. Only a batch that was read ahead has to wait. */
   admitted(): Promise<void> {
     const admitted = this.lookahead.enqueue();
     this.admitQueued();

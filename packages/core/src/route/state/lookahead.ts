@@ -19,7 +19,7 @@ interface Peek {
  * Invariant: the sink sees the same sends with and without a peek, so no batch overtakes one that has failed.
  */
 export class Lookahead {
-  /** Set by the first peek. Until then, no batch needs to be queued. */
+  /** Set by the first peek or prefetch. Until then, no batch needs to be queued. */
   isUsed = false;
   private readonly clock: Clock;
   /** The batches that are queued or in the sink, in the order of receipt. */
