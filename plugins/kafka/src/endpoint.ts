@@ -24,6 +24,10 @@ import { storesGroup } from "./source/stored-group.ts";
 import { offerSourceTopics } from "./source-topics.ts";
 import { RECORD, SOURCE } from "./wire/names.ts";
 
+/** Each batch waits for one round trip. Sources also limit a batch by its bytes. */
+const BATCH_SIZE = 4096;
+/** A smaller batch suggests that the source has no backlog. Reading early would then only make the next batch smaller. */
+const BACKLOG_MESSAGES = 256;
 const OPENED = sessionKey("kafka opened");
 /** Client properties that a consumer needs in order to connect like the producer. */
 const CONNECTION_PROPERTY = /^(?:security\.|sasl\.|ssl\.|enable\.ssl\.)/;
@@ -90,7 +94,11 @@ export const kafka = defineEndpoint<KafkaConfig>({
       ...(config.transactional_id == null ? {} : { requiresPositions: "transactional_id" }),
       unsafeBufferReuse: config.delayed_ack !== true,
     }),
-    hints: (config) => ({ messaging: messagingOf(config) }),
+    hints: (config) => ({
+      messaging: messagingOf(config),
+      defaultBatchSize: BATCH_SIZE,
+      ...(config.transactional_id == null && { prefetchThreshold: BACKLOG_MESSAGES }),
+    }),
     open: reopening(openPublisher),
   },
 });

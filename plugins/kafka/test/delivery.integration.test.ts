@@ -84,6 +84,26 @@ await withKafka(() => {
       expect(stored).toEqual(["0", "1", "2", "3", "5", "6", "7", "8"]);
     });
 
+    it.each([
+      ["the first request", 1],
+      ["a request in transit with others", 45],
+    ])("keeps a key's order if %s has an oversized record", LONG, async (_, oversized) => {
+      const topic = await topicOf([], { "max.message.bytes": "2000" });
+      const producer_options: KafkaOptions["producer_options"] = [
+        ["compression.type", "none"],
+        ["batch.num.messages", "10"],
+      ];
+      const publisher = await openOutput({ url: KAFKA_URL, topic, producer_options });
+      const payloads = Array.from({ length: 100 }, (_, n) => (n === oversized || n === 73 ? "x".repeat(5000) : `${n}`));
+      const messages = payloads.map((payload) => new Message(payload, { "mqb.kafka.key": "k" }));
+
+      const outcomes = await publisher.send(batchOf(messages), signal());
+      await publisher.close();
+      expect(outcomes!.flatMap((outcome, n) => (outcome.type === "failed" ? [n] : []))).toEqual([oversized, 73]);
+      const stored = (await readAll(topic)).map(({ message }) => message.value!.toString());
+      expect(stored).toEqual(payloads.filter((payload) => payload.length < 5000));
+    });
+
     it("counts and logs losses with delayed_ack", LONG, async () => {
       const topic = await topicOf([], { "max.message.bytes": "500" });
       const log = recordingLogger();

@@ -1,8 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import type { Metadata } from "@mqb/core/plugin";
+import { headersOf as recordHeaders } from "../src/sink/outgoing-record.ts";
 import { ChunkBuilder } from "../src/wire/chunk.ts";
 import { RecordFields } from "../src/wire/fields.ts";
-import { RecordWriter } from "../src/wire/record-writer.ts";
+import { ByteRange, RecordWriter } from "../src/wire/record-writer.ts";
 
 export type Header = readonly [name: string | Buffer, value: Buffer | null];
 
@@ -26,7 +27,8 @@ export function withoutRecordFields(metadata: Iterable<readonly [string, string]
 /** The record headers for this metadata, without the id header. */
 export function headersOf(metadata: Metadata): Header[] {
   const writer = new RecordWriter();
-  writer.message(new Uint8Array(16), 0, null, Buffer.of(), metadata);
+  const id = new ByteRange().set(new Uint8Array(16));
+  writer.record({ id, key: new ByteRange(), value: new ByteRange(), headers: recordHeaders(metadata, true) });
   const bytes = writer.written();
   let at = 0;
   const number = (): number => {

@@ -98,8 +98,10 @@ function brokerWith(behaviors: Behavior[], extra: readonly [string, string][] = 
   const { options } = producerOptions([["retry.backoff.ms", "1"], ...extra]);
   const producer = new Producer(client, options);
   producer.cacheTopic("t", { error: 0, leaders: [1] });
+  /** A text in upper case gets a key. */
   const write = async (...texts: readonly string[]): Promise<WriteResult[]> => {
-    const batch = batchOf(texts.map((text) => new Message(`<${text}>`)));
+    const toMessage = (text: string) => new Message(`<${text}>`, /[A-Z]/.test(text) ? { "mqb.kafka.key": "k" } : {});
+    const batch = batchOf(texts.map(toMessage));
     const chunks = encodeBatch(batch, {
       partitions: 1,
       partitioner: partitionerOf("random"),
@@ -249,6 +251,17 @@ describe("an idempotent producer without a response", () => {
     expect(await write("c")).toEqual([STORED]);
     expect(stored).toEqual(["a", "c"]);
     expect(sequences).toEqual(["1/0", "2/0"]);
+  });
+
+  it.each([
+    ["rejected", 10],
+    ["failed", 29],
+  ])("withholds the keyed batches that are in transit behind a %s one", async (type, code) => {
+    const { write, stored, sequences } = brokerWith(["stored", "stored", code]);
+    const results = await write("A", "B", "C", "D", "E");
+    expect(results.map((result) => result.type).sort()).toEqual([type, "stored", "stored", "withheld", "withheld"]);
+    expect(stored).toEqual(["A", "B"]);
+    expect(sequences).toEqual(["1/0", "1/1", "1/3", "1/4"]);
   });
 
   it("reports its retries, times out and continues with a new producer id", async () => {

@@ -4,7 +4,7 @@ import { coreErrors } from "../errors/errors.ts";
 import { freshId, type MessageId } from "./id.ts";
 import { parseExactly } from "./json.ts";
 
-/** String key-value pairs in insertion order, comparable to headers. */
+/** String key-value pairs in insertion order, comparable to headers. That of a `Message` is a `Map`; a batch may return a view. */
 export type Metadata = ReadonlyMap<string, string>;
 
 /** The shared empty metadata. Do not modify it. */
@@ -77,7 +77,7 @@ export class Message {
       throw coreErrors.NOT_BYTES({ what: typeName(payload) });
     this.bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
     this.key = id;
-    this.pairs = !metadata || isMetadata(metadata) ? metadata : new Map(Object.entries(metadata));
+    if (metadata) this.pairs = isMetadata(metadata) ? toMap(metadata) : new Map(Object.entries(metadata));
   }
 
   /** A message that reads each of its parts from `source`, such as a batch, when it is first needed. */
@@ -99,7 +99,7 @@ export class Message {
   }
 
   get metadata(): Metadata {
-    return (this.pairs ??= this.source ? this.source.metadata(this.index) : NO_METADATA);
+    return (this.pairs ??= this.source ? toMap(this.source.metadata(this.index)) : NO_METADATA);
   }
 
   /** The payload as text; ill-formed UTF-8 is replaced by U+FFFD. */
@@ -145,6 +145,11 @@ export class Message {
   detach(): Message {
     return new Message(Buffer.from(this.payload), this.metadata, this.id);
   }
+}
+
+/** A view of a source's buffer returns its entries from `valueOf`, and a `Map` returns itself. */
+function toMap(metadata: Metadata): Metadata {
+  return metadata.valueOf() as Metadata;
 }
 
 function isMetadata(value: object): value is Metadata {

@@ -10,10 +10,12 @@ import {
   type DriverConnection,
   type DriverRequest,
   patchRequestQueue,
+  processFrame,
   SILENT_LOGGER,
   type SocketFactory,
 } from "../driver/driver.ts";
 import { kafkaErrors } from "../errors.ts";
+import { FrameReader } from "./frame-reader.ts";
 import type { ConnectionSettings } from "./settings.ts";
 
 export interface BrokerOptions {
@@ -73,6 +75,7 @@ export class BrokerConnection {
       this.rejectLost = reject;
     });
     this.lost.catch(() => {});
+    const frames = new FrameReader((frame) => processFrame(this.connection, frame));
     this.connection = new driver.Connection({
       ...address,
       logger: SILENT_LOGGER,
@@ -82,7 +85,7 @@ export class BrokerConnection {
       connectionTimeout: settings.connectTimeoutMs,
       requestTimeout: settings.requestTimeoutMs,
       maxInFlightRequests: options.inFlight ?? null,
-      socketFactory: (socketOptions) => this.attach(openSocket(socketOptions, settings), settings),
+      socketFactory: (socketOptions) => this.attach(openSocket(socketOptions, settings, frames), settings),
     });
     patchRequestQueue(this.connection.requestQueue);
   }
@@ -321,10 +324,14 @@ class WriteFlush {
   }
 }
 
-function openSocket(socketOptions: Parameters<SocketFactory>[0], settings: ConnectionSettings): Socket {
+function openSocket(
+  socketOptions: Parameters<SocketFactory>[0],
+  settings: ConnectionSettings,
+  onread: FrameReader,
+): Socket {
   const { host, port, ssl, onConnect } = socketOptions;
   const { family } = settings.socket;
-  if (!ssl) return connect({ host, port, family }, onConnect);
+  if (!ssl) return connect({ host, port, family, onread }, onConnect);
   const servername = isIP(host) ? {} : { servername: host };
-  return connectTls({ host, port, family, ...servername, ...ssl } as unknown as ConnectionOptions, onConnect);
+  return connectTls({ host, port, family, onread, ...servername, ...ssl } as unknown as ConnectionOptions, onConnect);
 }

@@ -74,6 +74,9 @@ export interface DriverConnectionOptions {
 export interface DriverConnection {
   readonly socket?: Socket;
   readonly requestQueue: RequestQueue;
+  /** The received bytes that are not yet a whole response. */
+  chunks: Buffer[];
+  processData(bytes: Buffer): void;
   connect(): Promise<boolean>;
   isConnected(): boolean;
   isAuthenticated(): boolean;
@@ -187,6 +190,12 @@ export function patchRequestQueue(queue: RequestQueue): void {
     };
     queue.requestTimeoutIntervalId = setInterval(checkTimeouts, Math.min(queue.requestTimeout, MAX_POLL_INTERVAL_MS));
   };
+}
+
+/** Passes a whole response to kafkajs. Without the empty remainder of the previous one, it does not copy the bytes. */
+export function processFrame(connection: DriverConnection, frame: Buffer): void {
+  connection.chunks = [];
+  connection.processData(frame);
 }
 
 const silent = (): void => {};

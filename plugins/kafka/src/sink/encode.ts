@@ -1,11 +1,12 @@
-import { idToBytes, type MessageBatch, type MessagePart, type Metadata } from "@mqb/sdk";
-import { CHANGE_METADATA, readBase64 } from "@mqb/sdk/tables";
-import { RECORD, TOMBSTONE } from "../wire/names.ts";
+import type { MessageBatch, MessagePart, Metadata } from "@mqb/sdk";
+import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import type { BufferPool } from "@mqb/sdk/unstable";
 import type { Partitioner } from "../wire/partitioner.ts";
 import { PARTITION_OVERHEAD } from "../wire/produce.ts";
-import { RecordWriter } from "../wire/record-writer.ts";
+import { type ByteRange, RecordWriter } from "../wire/record-writer.ts";
 import { orderingOf } from "./change-ordering.ts";
 import type { Identity } from "./identity.ts";
+import { OutgoingRecord, type RecordOptions } from "./outgoing-record.ts";
 
 /** The records of one record batch for one partition. */
 export interface Chunk {
@@ -30,23 +31,15 @@ export interface ProducerSequence {
   readonly sequence: number;
 }
 
-export interface EncodeOptions {
+export interface EncodeOptions extends RecordOptions {
   readonly partitions: number;
   readonly partitioner: Partitioner;
-  /** The values of `partition_key` by index, if it is set. A message without one is keyed by its id. */
-  readonly keys?: readonly (string | undefined)[] | undefined;
-  /** Whether a value of `mqb.kafka.timestamp` becomes the record's timestamp. Default: none does. */
-  readonly preservesTimestamp?: ((timestamp: number) => boolean) | undefined;
-  /** The payload of a tombstone is not empty, because a middleware has encoded it. */
-  readonly hasEncodedTombstones?: boolean | undefined;
   /** Returns the partition of a record that was read from Kafka, or `undefined` to use `partitioner`. */
   readonly sourcePartition?: ((metadata: Metadata, hasKey: boolean, count: number) => number | undefined) | undefined;
   /** See `partitionParts`. */
   readonly partitionParts?: readonly MessagePart[] | undefined;
-  /** A message without a key is written with a null key instead of its id. */
-  readonly omitsIdKey?: boolean | undefined;
-  /** The id header is written only if the metadata has it. */
-  readonly omitsIdHeader?: boolean | undefined;
+  /** Provides the memory of the chunks. */
+  readonly pool?: BufferPool | undefined;
   readonly maxRecords: number;
   readonly maxBytes: number;
   /** No message after one with an invalid key is encoded. */
@@ -65,37 +58,31 @@ const ORDERED_PARTITION = 0;
 export function encodeBatch(batch: MessageBatch, options: EncodeOptions, positions?: readonly number[]): Chunk[] {
   const open = new Map<number, Draft>();
   const drafts: Draft[] = [];
-  const { keys } = options;
-  const ids = batch.idBytes?.();
+  const record = new OutgoingRecord(batch, options);
   const count = positions?.length ?? batch.length;
+  const recordBytes = batch.byteLength / batch.length + OVERHEAD;
   for (let n = 0; n < count; n++) {
     const i = positions ? positions[n]! : n;
-    const id = ids ?? idToBytes(batch.id(i));
-    const idAt = ids ? 16 * i : 0;
-    const metadata = withOrdering(batch.metadata(i), options);
-    const ownKey = keys ? toKey(keys[i]) : keyOf(metadata);
-    if (ownKey === "invalid") {
+    const received = batch.metadata(i);
+    const isChange = received.has(CHANGE_METADATA.operation);
+    const metadata = isChange ? withOrdering(received, options) : received;
+    if (!record.select(i, metadata)) {
       options.onInvalidKey(i);
       if (options.stopsAtFailure) break;
       continue;
     }
-    const key = ownKey === undefined ? defaultKey(id, idAt, options) : ownKey;
-    const partition = partitionOf(key, metadata, options);
-    const payload = batch.payload(i);
-    const timestamp = timestampOf(metadata, options);
-    const value = isTombstone(payload, metadata, options) ? null : payload;
-    // A record that had the id header has it in its metadata.
-    const header = options.omitsIdHeader ? null : id;
-    const record = { id: header, idAt, key, value, metadata, timestamp };
+
+    const partition = partitionOf(record.key, metadata, options);
     let draft = open.get(partition);
     if (!draft || !hasRoom(draft, record, options) || !append(draft, record, options.maxBytes)) {
-      draft = createDraft(partition, timestamp);
+      const expectedBytes = Math.min(options.maxBytes, (recordBytes * (count - n)) / options.partitions);
+      draft = createDraft(partition, record.timestamp, new RecordWriter(Math.ceil(expectedBytes), options.pool));
       open.set(partition, draft);
       drafts.push(draft);
       append(draft, record, Infinity);
     }
     draft.positions.push(i);
-    draft.isKeyed ||= ownKey !== undefined || metadata.has(CHANGE_METADATA.operation);
+    draft.isKeyed ||= record.hasOwnKey || isChange;
   }
   return drafts.map(({ writer, ...rest }) => ({ ...rest, body: writer.written(), codec: 0 }));
 }
@@ -108,34 +95,25 @@ interface Draft {
   isKeyed: boolean;
 }
 
-function createDraft(partition: number, timestamp: number | undefined): Draft {
+function createDraft(partition: number, timestamp: number | undefined, writer: RecordWriter): Draft {
   const timestamps = timestamp === undefined ? undefined : { first: timestamp, max: timestamp };
-  return { partition, writer: new RecordWriter(), positions: [], timestamps, isKeyed: false };
-}
-
-interface DraftRecord {
-  readonly id: Uint8Array | null;
-  readonly idAt: number;
-  readonly key: Uint8Array | null;
-  readonly value: Uint8Array | null;
-  readonly metadata: Metadata;
-  readonly timestamp: number | undefined;
+  return { partition, writer, positions: [], timestamps, isKeyed: false };
 }
 
 /** Estimates whether a record can join a draft, so that few records are encoded twice. */
-function hasRoom({ writer, timestamps }: Draft, { value, timestamp }: DraftRecord, options: EncodeOptions): boolean {
+function hasRoom({ writer, timestamps }: Draft, { value, timestamp }: OutgoingRecord, options: EncodeOptions): boolean {
   return (
     writer.count < options.maxRecords &&
-    writer.length + (value?.length ?? 0) + OVERHEAD <= options.maxBytes &&
+    writer.length + value.length + OVERHEAD <= options.maxBytes &&
     (timestamps === undefined) === (timestamp === undefined)
   );
 }
 
 /** Appends a record unless the draft would exceed `maxBytes`, and returns whether it did. */
-function append({ writer, timestamps }: Draft, record: DraftRecord, maxBytes: number): boolean {
-  const { id, idAt, key, value, metadata, timestamp } = record;
+function append({ writer, timestamps }: Draft, record: OutgoingRecord, maxBytes: number): boolean {
+  const { timestamp } = record;
   const start = writer.length;
-  writer.message(id, idAt, key, value, metadata, timestamps ? timestamp! - timestamps.first : 0);
+  writer.record(record, timestamps ? timestamp! - timestamps.first : 0);
   if (writer.length > maxBytes) {
     writer.removeLast(start);
     return false;
@@ -144,49 +122,18 @@ function append({ writer, timestamps }: Draft, record: DraftRecord, maxBytes: nu
   return true;
 }
 
-function isTombstone(payload: Uint8Array, metadata: Metadata, { hasEncodedTombstones }: EncodeOptions): boolean {
-  return (payload.length === 0 || hasEncodedTombstones === true) && metadata.get(TOMBSTONE) === "true";
-}
-
-function defaultKey(id: Uint8Array, idAt: number, { omitsIdKey }: EncodeOptions): Uint8Array | null {
-  return omitsIdKey ? null : id.subarray(idAt, idAt + 16);
-}
-
 function withOrdering(metadata: Metadata, { partitions, partitionParts }: EncodeOptions): Metadata {
-  if (partitions === 1 || !metadata.has(CHANGE_METADATA.operation)) return metadata;
+  if (partitions === 1) return metadata;
   return new Map(metadata).set(CHANGE_METADATA.ordering, orderingOf(metadata, partitionParts));
 }
 
-function partitionOf(key: Uint8Array | null, metadata: Metadata, options: EncodeOptions): number {
+function partitionOf(key: ByteRange, metadata: Metadata, options: EncodeOptions): number {
   const { sourcePartition, partitioner, partitions } = options;
-  const chosen = sourcePartition?.(metadata, key !== null, partitions);
+  const chosen = sourcePartition?.(metadata, key.bytes !== null, partitions);
   if (chosen !== undefined) return chosen;
 
   if (!options.partitionParts && metadata.get(CHANGE_METADATA.ordering) === "table") return ORDERED_PARTITION;
-  return partitioner(key, 0, key?.length ?? 0, partitions);
-}
-
-function toKey(value: string | undefined): Buffer | undefined {
-  return value === undefined ? undefined : Buffer.from(value);
-}
-
-/** The default record key: null for no key, undefined for the message id. */
-function keyOf(metadata: Metadata): Buffer | null | undefined | "invalid" {
-  if (metadata.size === 0) return undefined;
-  const key = metadata.get(RECORD.key);
-  if (key !== undefined) return Buffer.from(key);
-  const binary = metadata.get(RECORD.keyBase64);
-  if (binary !== undefined) return readBase64(binary) ?? "invalid";
-  if (metadata.get(RECORD.nullKey) === "true") return null;
-  const primaryKey = metadata.get(CHANGE_METADATA.key);
-  return primaryKey === undefined ? undefined : Buffer.from(primaryKey);
-}
-
-function timestampOf(metadata: Metadata, { preservesTimestamp }: EncodeOptions): number | undefined {
-  const value = metadata.get(RECORD.timestamp);
-  if (value === undefined || !/^\d+$/.test(value)) return undefined;
-  const timestamp = Number(value);
-  return timestamp < 2 ** 52 && preservesTimestamp?.(timestamp) ? timestamp : undefined;
+  return partitioner(key.bytes, key.start, key.end, partitions);
 }
 
 /** Bisects a rejected batch, to isolate the invalid record. */

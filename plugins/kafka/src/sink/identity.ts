@@ -2,6 +2,8 @@ import { partitionKey } from "../wire/produce.ts";
 import type { ProducerIdentity } from "../wire/record-batch.ts";
 
 const WRAP = 0x8000_0000;
+/** A broker forgets an idle producer, by default after a day. */
+const CONFIRMED_MS = 60_000;
 
 /** A producer id and epoch, with the next sequence number of each partition. */
 export class Identity {
@@ -9,7 +11,7 @@ export class Identity {
   /** Must not be used for new batches. */
   isRetired = false;
   private readonly next = new Map<string, number>();
-  private readonly confirmed = new Set<string>();
+  private readonly confirmedAt = new Map<string, number>();
 
   constructor(id: string, epoch: number) {
     this.producer = { id: BigInt(id), epoch };
@@ -31,14 +33,14 @@ export class Identity {
   }
 
   /**
-   * Whether the broker has stored a batch and therefore enforces the sequence. Until then it accepts any number, even
+   * Whether the broker has recently stored a batch and therefore enforces the sequence. Otherwise it accepts any number, even
    * that of a later batch while an earlier one awaits a retry (KIP-360).
    */
-  isConfirmed(topic: string, partition: number): boolean {
-    return this.confirmed.has(partitionKey(topic, partition));
+  isConfirmed(topic: string, partition: number, now: number): boolean {
+    return now - (this.confirmedAt.get(partitionKey(topic, partition)) ?? Number.NEGATIVE_INFINITY) < CONFIRMED_MS;
   }
 
-  confirm(topic: string, partition: number): void {
-    this.confirmed.add(partitionKey(topic, partition));
+  confirm(topic: string, partition: number, now: number): void {
+    this.confirmedAt.set(partitionKey(topic, partition), now);
   }
 }

@@ -1,4 +1,5 @@
 import { AbortScope, type Clock, errors, type MqbError, sleep } from "@mqb/sdk";
+import { BufferPool } from "@mqb/sdk/unstable";
 import {
   authorizationError,
   CODE,
@@ -36,7 +37,9 @@ export type WriteResult =
   | { readonly type: "stored" }
   /** The broker rejected the batch; parts of it may be accepted. */
   | { readonly type: "rejected"; readonly code: number }
-  | { readonly type: "failed"; readonly error: MqbError };
+  | { readonly type: "failed"; readonly error: MqbError }
+  /** It was not stored, because it would have overtaken a keyed chunk that was rejected or has failed. */
+  | { readonly type: "withheld" };
 
 const STORED: WriteResult = { type: "stored" };
 /** Errors caused by the batch's content. The broker has written nothing. */
@@ -50,6 +53,7 @@ const REJECTED: ReadonlySet<number> = new Set([
 type Cause = number | MqbError;
 
 const MAX_SEQUENCE_ERRORS = 5;
+const IDLE_BUFFERS = 8;
 
 /** One call of `write`. */
 interface Write {
@@ -57,6 +61,8 @@ interface Write {
   readonly chunks: readonly Chunk[];
   readonly settled: (chunk: Chunk, written: WriteResult) => void;
   readonly transaction?: Transaction | undefined;
+  /** If chunks are keyed: for each partition, the first position that was not stored. Later chunks are withheld. */
+  readonly gaps?: Map<number, number> | undefined;
   /** Orders the retries of an idempotent producer. */
   readonly queue?: WriteQueue;
   readonly entry?: QueuedWrite;
@@ -84,6 +90,8 @@ export interface Transaction {
 export class Producer {
   readonly client: KafkaClient;
   readonly options: ProducerOptions;
+  /** The memory for chunks. It is recycled when they are compressed or stored. */
+  readonly buffers: BufferPool = new BufferPool(IDLE_BUFFERS);
   private readonly clock: Clock;
   private readonly codecs = new Codecs();
   private readonly topics = new Map<string, { readonly info: TopicInfo; readonly at: number }>();
@@ -129,6 +137,7 @@ export class Producer {
     if (codec === 0) return;
     const compressed = await (this.codecs.get(codec) ?? (await this.codecs.load(codec))).compress(chunk.body);
     if (compressed.length >= chunk.body.length) return;
+    this.buffers.release(chunk.body);
     chunk.body = compressed;
     chunk.codec = codec;
   }
@@ -149,7 +158,8 @@ export class Producer {
     this.queues.set(topic, queue);
     const entry = queue.join();
     try {
-      await this.writeWithRetries({ topic, chunks, settled, queue, entry });
+      const gaps = chunks.some(({ isKeyed }) => isKeyed) ? new Map<number, number>() : undefined;
+      await this.writeWithRetries({ topic, chunks, settled, gaps, queue, entry });
     } finally {
       queue.leave(entry);
       if (queue.isEmpty) this.queues.delete(topic);
@@ -222,10 +232,16 @@ export class Producer {
     }
   }
 
-  private settle({ topic, settled, transaction }: Write, chunk: Chunk, written: WriteResult): void {
-    if (written.type === "stored") this.retryCause = undefined;
+  private settle({ topic, settled, transaction, gaps }: Write, chunk: Chunk, written: WriteResult): void {
+    if (written.type === "stored") {
+      this.retryCause = undefined;
+      this.buffers.release(chunk.body);
+      return settled(chunk, written);
+    }
+
+    gaps?.set(chunk.partition, Math.min(chunk.positions[0]!, gaps.get(chunk.partition) ?? Infinity));
     // Its sequence numbers leave a gap, so later batches need a new producer id.
-    else if (chunk.sequencing && !transaction) this.retireIdentity(chunk.sequencing.identity);
+    if (chunk.sequencing && !transaction) this.retireIdentity(chunk.sequencing.identity);
     else if (written.type === "rejected")
       chunk.sequencing?.identity.release(topic, chunk.partition, chunk.sequencing.sequence);
     settled(chunk, written);
@@ -269,7 +285,7 @@ export class Producer {
 
   /**
    * Pipelines the chunks of one leader, except a producer id's first batch in a partition: if that one needed a retry,
-   * the broker would store later ones before it. Calls `onSent` when all are sent.
+   * the broker would store later ones before it. After that batch, a gap in the sequence numbers makes it refuse them. Calls `onSent` when all are sent.
    */
   private async sendLayers(
     write: Write,
@@ -283,8 +299,9 @@ export class Producer {
     const responses: Promise<void>[] = [];
     const blocked = new Map<number, Cause>();
     const isFirst = ({ partition, sequencing }: Chunk): boolean =>
-      (sequencing?.identity ?? identity)?.isConfirmed(topic, partition) === false;
-    for (const layer of requests(chunks, this.capacity(topic, transaction))) {
+      (sequencing?.identity ?? identity)?.isConfirmed(topic, partition, this.clock.monotonic()) === false;
+    for (const request of requests(chunks, this.capacity(topic, transaction))) {
+      const layer = this.withholdAfterGaps(write, request);
       for (const chunk of layer) if (blocked.has(chunk.partition)) round.retry(chunk, blocked.get(chunk.partition)!);
       const due = blocked.size === 0 ? layer : layer.filter(({ partition }) => !blocked.has(partition));
       if (due.length === 0) continue;
@@ -297,6 +314,14 @@ export class Producer {
     }
     onSent();
     await Promise.all(responses);
+  }
+
+  /** Settles the chunks that follow one that was not stored, and returns the others. */
+  private withholdAfterGaps(write: Write, chunks: readonly Chunk[]): readonly Chunk[] {
+    const followsGap = ({ partition, positions }: Chunk): boolean =>
+      positions[0]! > (write.gaps?.get(partition) ?? Infinity);
+    for (const chunk of chunks.filter(followsGap)) this.settle(write, chunk, { type: "withheld" });
+    return chunks.filter((chunk) => !followsGap(chunk));
   }
 
   private async sendLayer(
@@ -354,7 +379,7 @@ export class Producer {
   /** Returns undefined if the chunk should be retried. */
   private classifyResponse({ topic, transaction }: Write, chunk: Chunk, code: number): WriteResult | undefined {
     if (code === 0 || code === CODE.DUPLICATE_SEQUENCE) {
-      chunk.sequencing?.identity.confirm(topic, chunk.partition);
+      chunk.sequencing?.identity.confirm(topic, chunk.partition, this.clock.monotonic());
       return STORED;
     }
     if (transaction === undefined && isSequenceError(code)) {

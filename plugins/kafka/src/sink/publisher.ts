@@ -22,6 +22,8 @@ export interface BatchWriter {
   readonly queuedBytes: number;
   /** The cause of the current retries, if any. */
   readonly retryCause: string | undefined;
+  /** Encodes a batch that will probably be written next. */
+  prepare(batch: MessageBatch): void;
   /** Writes a batch and records every message's outcome. Never rejects. */
   write(batch: MessageBatch, outcomes: Outcomes): Promise<void>;
 }
@@ -86,6 +88,10 @@ export class KafkaPublisher implements Publisher {
       this.lastError = failure ? describeError(failure) : undefined;
     this.isFailing = isOutage(failure);
     return result;
+  }
+
+  unsafePrepareSend(batch: MessageBatch): void {
+    this.writer.prepare(batch);
   }
 
   async flush(): Promise<void> {

@@ -3,7 +3,7 @@ import { CODE, errorName } from "../classify.ts";
 import { RECORD } from "../wire/names.ts";
 import { type PartitionerName, partitionerOf } from "../wire/partitioner.ts";
 import { type Chunk, type EncodeOptions, encodeBatch, halves, layers } from "./encode.ts";
-import type { Outcomes } from "./outcomes.ts";
+import { Outcomes } from "./outcomes.ts";
 import type { Producer, Transaction, WriteResult } from "./producer.ts";
 import type { BatchWriter } from "./publisher.ts";
 import type { KeyReader } from "./record-keys.ts";
@@ -44,6 +44,7 @@ export class RecordBatches implements BatchWriter {
   /** Resolves when the next write may begin. */
   private previous: Promise<void> = Promise.resolve();
   private readonly partitioner;
+  private readonly prepared = new WeakMap<MessageBatch, Promise<Chunk[] | undefined>>();
 
   constructor(producer: Producer, topic: string, mapping: Mapping) {
     this.producer = producer;
@@ -68,6 +69,18 @@ export class RecordBatches implements BatchWriter {
     return this.producer.retryCause;
   }
 
+  /** Keeps the chunks only if every message is valid. Templates are not resolved early, because they can count or warn. */
+  prepare(batch: MessageBatch): void {
+    if (this.mapping.readKey || this.mapping.edit) return;
+    const outcomes = new Outcomes(batch.length);
+    const ifValid = (chunks: Chunk[]): Chunk[] | undefined => (outcomes.result() ? undefined : chunks);
+    const encoding = this.encode({ batch, outcomes, transaction: undefined, stopsAt: Infinity });
+    this.prepared.set(
+      batch,
+      encoding.then(ifValid, () => undefined),
+    );
+  }
+
   /** Batches reach the producer in call order, however long each takes to compress. */
   async write(batch: MessageBatch, outcomes: Outcomes, transaction?: Transaction): Promise<void> {
     const job: Job = { batch, outcomes, transaction, stopsAt: Infinity };
@@ -78,14 +91,17 @@ export class RecordBatches implements BatchWriter {
     });
     try {
       const partitions = this.mapping.edit ? (await this.producer.topic(this.topic)).leaders.length : 0;
-      const chunks = await this.encode(job, this.applyOptions(job, partitions));
+      const prepared = this.prepared.get(batch);
+      this.prepared.delete(batch);
+      const chunks = (prepared && (await prepared)) ?? (await this.encode(job, this.applyOptions(job, partitions)));
       await previous;
-      if (transaction || chunks.some(({ isKeyed }) => isKeyed)) {
-        // No pipelining: later records would overtake those of a record batch that is rejected and has to be split.
+      const isKeyed = chunks.some((chunk) => chunk.isKeyed);
+      // Only sequence numbers keep later records from overtaking a record batch that is rejected and has to be split.
+      if (transaction || (isKeyed && (!this.producer.options.idempotent || this.stopsAtFailure))) {
         for (const layer of layers(chunks)) await this.writeChunks(job, layer);
       } else {
         const written = this.writeChunks(job, chunks);
-        release();
+        if (!isKeyed) release();
         await written;
       }
       if (job.stopsAt < Infinity) outcomes.fail(errors.NOT_ATTEMPTED({ target: `the topic "${this.topic}"` }));
@@ -128,18 +144,20 @@ export class RecordBatches implements BatchWriter {
     const { batch, outcomes, transaction } = job;
     const chunks = this.withoutOversized(job, candidates).filter(({ positions }) => positions[0]! < job.stopsAt);
     if (outcomes.isComplete || chunks.length === 0) return;
-    const rejected: (readonly number[])[] = [];
+    const remaining = new Map<Chunk, (readonly number[])[]>();
     let failure: MqbError | undefined;
     const settled = (chunk: Chunk, written: WriteResult): void => {
       if (written.type === "failed") failure ??= written.error;
-      if (written.type === "rejected" && chunk.positions.length > 1) return void rejected.push(chunk.positions);
+      if (written.type === "withheld") return void remaining.set(chunk, [chunk.positions]);
+      if (written.type === "rejected" && chunk.positions.length > 1)
+        return void remaining.set(chunk, halves(chunk.positions));
       if (written.type === "rejected" && this.stopsAtFailure) job.stopsAt = Math.min(job.stopsAt, chunk.positions[0]!);
       outcomes.set(chunk.positions, this.errorOf(batch, chunk, written));
     };
     await this.producer.write(this.topic, chunks, settled, transaction);
     if (failure) throw failure;
-    for (const half of rejected.flatMap(halves)) {
-      for (const layer of layers(await this.encode(job, half))) await this.writeChunks(job, layer);
+    for (const part of chunks.flatMap((chunk) => remaining.get(chunk) ?? [])) {
+      for (const layer of layers(await this.encode(job, part))) await this.writeChunks(job, layer);
     }
   }
 
@@ -168,7 +186,7 @@ export class RecordBatches implements BatchWriter {
     const maxBytes = Math.min(maxBatchBytes, producer.capacity(this.topic, transaction));
     const options = { ...this.mapping, partitions: leaders.length, partitioner, keys, maxRecords, maxBytes };
     const onInvalidKey = (position: number): void => this.rejectKey(job, position);
-    const chunks = encodeBatch(batch, { ...options, onInvalidKey }, positions);
+    const chunks = encodeBatch(batch, { ...options, pool: producer.buffers, onInvalidKey }, positions);
     for (const chunk of chunks) await producer.compress(chunk);
     return chunks;
   }
@@ -180,7 +198,11 @@ export class RecordBatches implements BatchWriter {
     if (this.stopsAtFailure) job.stopsAt = Math.min(job.stopsAt, position);
   }
 
-  private errorOf(batch: MessageBatch, chunk: Chunk, written: WriteResult): MqbError | undefined {
+  private errorOf(
+    batch: MessageBatch,
+    chunk: Chunk,
+    written: Exclude<WriteResult, { type: "withheld" }>,
+  ): MqbError | undefined {
     const target = `the topic "${this.topic}"`;
     if (written.type === "stored") return undefined;
     if (written.type === "failed") return written.error;

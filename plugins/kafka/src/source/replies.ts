@@ -82,12 +82,12 @@ export class Replier {
   private encode(replies: readonly Reply[], part: readonly number[], partition: number): Chunk[] {
     const { maxBatchRecords, maxBatchBytes } = this.producer.options;
     const chunks: Chunk[] = [];
-    const writer = new RecordWriter();
+    let writer = new RecordWriter();
     let positions: number[] = [];
     const finishChunk = (): void => {
       if (positions.length > 0) chunks.push({ partition, body: writer.written(), codec: 0, positions });
       positions = [];
-      writer.restart();
+      writer = new RecordWriter();
     };
     for (const position of part) {
       const { request, message } = replies[position]!;

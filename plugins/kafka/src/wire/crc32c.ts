@@ -5,25 +5,31 @@ const TABLES = createTables();
 export function crc32c(bytes: Uint8Array, start: number, end: number, previous = 0): number {
   let crc = ~previous;
   let at = start;
-  // Slicing-by-8.
-  for (const last = end - 7; at < last; at += 8) {
-    const low = crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
+  // Slicing-by-16.
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  for (const last = end - 15; at < last; at += 16) {
     crc =
-      TABLES[1792 + (low & 255)]! ^
-      TABLES[1536 + ((low >>> 8) & 255)]! ^
-      TABLES[1280 + ((low >>> 16) & 255)]! ^
-      TABLES[1024 + (low >>> 24)]! ^
-      TABLES[768 + bytes[at + 4]!]! ^
-      TABLES[512 + bytes[at + 5]!]! ^
-      TABLES[256 + bytes[at + 6]!]! ^
-      TABLES[bytes[at + 7]!]!;
+      slice(crc ^ words.getInt32(at, true), 12 * 256) ^
+      slice(words.getInt32(at + 4, true), 8 * 256) ^
+      slice(words.getInt32(at + 8, true), 4 * 256) ^
+      slice(words.getInt32(at + 12, true), 0);
   }
   for (; at < end; at++) crc = (crc >>> 8) ^ TABLES[(crc ^ bytes[at]!) & 255]!;
   return ~crc >>> 0;
 }
 
+/** Looks up the bytes of a word in the four tables from `first` on. */
+function slice(word: number, first: number): number {
+  return (
+    TABLES[first + 768 + (word & 255)]! ^
+    TABLES[first + 512 + ((word >>> 8) & 255)]! ^
+    TABLES[first + 256 + ((word >>> 16) & 255)]! ^
+    TABLES[first + (word >>> 24)]!
+  );
+}
+
 function createTables(): Int32Array {
-  const tables = new Int32Array(8 * 256);
+  const tables = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0);

@@ -1,23 +1,19 @@
-import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import type { MessageId, Metadata } from "@mqb/sdk";
-import { CHANGE_METADATA } from "@mqb/sdk/tables";
+import { idFromBytes, type MessageId, type Metadata } from "@mqb/sdk";
 import { idFromBigInt, idFromHex } from "@mqb/sdk/unstable";
 import type { RecordChunk } from "./chunk.ts";
-import { MAX_EXACT_LENGTH, MAX_HEADERS, serializeHeaders } from "./exact-headers.ts";
-import { EXACT_HEADERS, FOREIGN_ID_HEADER, ID_HEADER, isReserved, RECORD, SOURCE, TOMBSTONE } from "./names.ts";
+import { headerCount } from "./header-metadata.ts";
+import { FOREIGN_ID_HEADER, ID_HEADER } from "./names.ts";
+import type { PositionOptions } from "./record-entries.ts";
+import { RecordMetadata } from "./record-metadata.ts";
 import { Cursor } from "./record-reader.ts";
 
 const ID_NAMES = [Buffer.from(ID_HEADER), Buffer.from(FOREIGN_ID_HEADER)];
-const CONTROL_CHARACTER = /\p{Cc}/u;
+const WORD = 2 ** 32;
+const idBytes = new Uint8Array(16);
+const idWords = new DataView(idBytes.buffer);
 
-export interface FieldOptions {
-  /** Adds the position as `mqb.src.kafka_*`. */
-  readonly addsSourceMetadata: boolean;
-  /** Adds the position as `mqb.kafka.*`. */
-  readonly exposesPositions: boolean;
-  /** Adds `mqb.src.kafka_topic_id`. */
-  readonly addsTopicId?: boolean;
+export interface FieldOptions extends PositionOptions {
   /** Whether a record that does not state its `mqb.change.ordering` gets `row`. */
   readonly isOrderedByRow?: ((topic: string, partition: number, metadata: Metadata) => boolean) | undefined;
   /** Called with the record's location when its headers exceed the limits of the exact form. */
@@ -26,11 +22,11 @@ export interface FieldOptions {
 
 /** Decodes the id and metadata of one partition's records on demand. */
 export class RecordFields {
-  private readonly topic: string;
-  private readonly partition: number;
-  private readonly options: FieldOptions;
-  private readonly topicId: string | undefined;
-  private idPrefix: bigint | undefined;
+  readonly topic: string;
+  readonly partition: number;
+  readonly options: FieldOptions;
+  readonly topicId: string | undefined;
+  private idPrefix: Buffer | undefined;
 
   constructor(topic: string, partition: number, options: FieldOptions, topicId?: string) {
     this.topic = topic;
@@ -55,96 +51,22 @@ export class RecordFields {
     }
     this.idPrefix ??= createHash("sha256")
       .update(`${this.topicId ?? this.topic}/${this.partition}`)
-      .digest()
-      .readBigUInt64BE();
+      .digest();
     // The timestamp distinguishes records that reuse an offset: in a truncated log, or in a recreated topic without an id.
-    const high = BigInt.asUintN(64, this.idPrefix ^ BigInt(timestamps[at]!));
-    return idFromBigInt((high << 64n) | BigInt(offsets[at]!));
+    idWords.setInt32(0, this.idPrefix.readInt32BE(0) ^ Math.floor(timestamps[at]! / WORD));
+    idWords.setInt32(4, this.idPrefix.readInt32BE(4) ^ timestamps[at]!);
+    idWords.setUint32(8, offsets[at]! / WORD);
+    idWords.setUint32(12, offsets[at]!);
+    return idFromBytes(idBytes);
   }
 
-  metadata({ bytes, offsets, headers, nulls, keys, keyEnds, timestamps }: RecordChunk, at: number): Metadata {
-    const { options } = this;
-    const cursor = new Cursor(bytes, headers[at]!);
-    const count = headerCount(cursor);
-    const start = cursor.at;
-    const metadata = new Map<string, string>();
-    let isLossless = true;
-    for (let left = count; left > 0; left--) {
-      const name = text(cursor) ?? "";
-      const value = text(cursor);
-      // A producer must not be able to forge this metadata: a tombstone marker would erase the value in the next topic.
-      if (isReserved(name) || name === EXACT_HEADERS || name === TOMBSTONE) continue;
-      // mq-bridge repeats the id header when it forwards a record. The first one is the id.
-      if (name === ID_HEADER && metadata.has(name)) continue;
-      if (name !== ID_HEADER)
-        isLossless &&= value !== undefined && !(name + value).includes("\ufffd") && !metadata.has(name);
-      metadata.set(name, value ?? "");
-    }
-    if (!isLossless && !storeExactHeaders(metadata, new Cursor(bytes, start), count))
-      options.onInexactHeaders(this.locate(offsets[at]!));
-    if (nulls?.[at] === 1) metadata.set(TOMBSTONE, "true");
-    if (keys[at]! < 0) metadata.set(RECORD.nullKey, "true");
-    else setKey(metadata, bytes.subarray(keys[at], keyEnds[at]));
-    if (timestamps[at]! >= 0) metadata.set(RECORD.timestamp, `${timestamps[at]}`);
-    if (options.addsSourceMetadata) this.setPosition(metadata, SOURCE, offsets[at]!);
-    if (options.addsTopicId && this.topicId !== undefined) metadata.set(SOURCE.topicId, this.topicId);
-    if (!metadata.has(CHANGE_METADATA.ordering) && options.isOrderedByRow?.(this.topic, this.partition, metadata))
-      metadata.set(CHANGE_METADATA.ordering, "row");
-    if (options.exposesPositions) this.setPosition(metadata, RECORD, offsets[at]!);
-    return metadata;
+  metadata(chunk: RecordChunk, at: number): Metadata {
+    return new RecordMetadata(this, chunk, at);
   }
 
   locate(offset: number): string {
     return `offset ${offset} of partition ${this.partition} of "${this.topic}"`;
   }
-
-  private setPosition(metadata: Map<string, string>, names: typeof SOURCE | typeof RECORD, offset: number): void {
-    metadata.set(names.topic, this.topic);
-    metadata.set(names.partition, `${this.partition}`);
-    metadata.set(names.offset, `${offset}`);
-  }
-}
-
-function setKey(metadata: Map<string, string>, key: Buffer): void {
-  const decoded = isUtf8(key) ? key.toString() : undefined;
-  // Metadata becomes headers in HTTP and NATS, which do not allow control characters.
-  if (decoded !== undefined && !CONTROL_CHARACTER.test(decoded)) metadata.set(RECORD.key, decoded);
-  else metadata.set(RECORD.keyBase64, key.toString("base64"));
-}
-
-/** A header takes at least two bytes, which bounds a forged count. */
-function headerCount(cursor: Cursor): number {
-  const count = cursor.varint();
-  return Math.min(count, (cursor.bytes.length - cursor.at) >> 1);
-}
-
-/** Returns undefined for null. */
-function text(cursor: Cursor): string | undefined {
-  const size = cursor.varint();
-  if (size <= 0) return size < 0 ? undefined : "";
-  const start = cursor.at;
-  cursor.at += size;
-  return cursor.bytes.toString("utf8", start, cursor.at);
-}
-
-function nullableBytes(cursor: Cursor): Buffer | null {
-  const size = cursor.varint();
-  if (size < 0) return null;
-  cursor.at += size;
-  return cursor.bytes.subarray(cursor.at - size, cursor.at);
-}
-
-/** `cursor` is at the first of `count` headers. Returns false if they exceed the limits. */
-function storeExactHeaders(metadata: Map<string, string>, cursor: Cursor, count: number): boolean {
-  if (count > MAX_HEADERS) return false;
-  const headers: [name: Buffer, value: Buffer | null][] = [];
-  for (let left = count; left > 0; left--)
-    headers.push([nullableBytes(cursor) ?? Buffer.alloc(0), nullableBytes(cursor)]);
-  const serialized = serializeHeaders(headers);
-  if (serialized === undefined) return true;
-  if (serialized.length > MAX_EXACT_LENGTH) return false;
-  metadata.set(EXACT_HEADERS, serialized);
-  return true;
 }
 
 function equals(bytes: Buffer, at: number, size: number, name: Buffer): boolean {

@@ -1,22 +1,54 @@
-import type { Metadata } from "@mqb/sdk";
-import { GrowingBuffer } from "@mqb/sdk/unstable";
-import { type Header, restoreHeaders } from "./exact-headers.ts";
-import { HEX_OF_BYTE, ID_HEADER, isReserved, TOMBSTONE } from "./names.ts";
+import { type BufferPool, GrowingBuffer } from "@mqb/sdk/unstable";
+import type { Header } from "./exact-headers.ts";
+import type { EncodedHeaders } from "./header-metadata.ts";
+import { HEX_OF_BYTE, ID_HEADER } from "./names.ts";
 
 const ID_NAME = Buffer.from(ID_HEADER);
-const NO_HEADERS: readonly Header[] = [];
 /** The length -1 as a zigzag integer. */
 const NULL_LENGTH = 1;
-const INITIAL_CAPACITY = 16 * 1024;
-/** Length prefix, attributes, deltas, lengths and the id header. */
-const RECORD_OVERHEAD = 128;
+/** The bytes of the attributes, the deltas and the lengths. */
+const USUAL_FRAMING = 8;
+const MAX_FRAMING = 40;
+const ID_HEADER_SIZE = 2 + ID_NAME.length + 32;
+
+/** A reusable reference to `bytes[start .. end)`, or to null. */
+export class ByteRange {
+  bytes: Uint8Array | null = null;
+  start = 0;
+  end = 0;
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  set(bytes: Uint8Array | null, start = 0, end = bytes?.length ?? 0): this {
+    this.bytes = bytes;
+    this.start = start;
+    this.end = bytes ? end : start;
+    return this;
+  }
+}
+
+export interface RecordParts {
+  readonly key: ByteRange;
+  /** Null for a tombstone. */
+  readonly value: ByteRange;
+  /** The 16 bytes of the id header, which comes first. Null omits it. */
+  readonly id: ByteRange;
+  readonly headers: readonly Header[] | EncodedHeaders;
+}
 
 /** Encodes the records of one batch into a growing buffer. */
 export class RecordWriter {
-  private out = new GrowingBuffer(INITIAL_CAPACITY);
+  private readonly out: GrowingBuffer;
   count = 0;
   /** The predicted size of the current record's length prefix. */
   private prefixSize = 0;
+
+  /** @param pool Provides the memory. The caller releases the result of `written` to it. */
+  constructor(capacity = 0, pool?: BufferPool) {
+    this.out = new GrowingBuffer(capacity, pool);
+  }
 
   get length(): number {
     return this.out.length;
@@ -26,63 +58,43 @@ export class RecordWriter {
     return this.out.written();
   }
 
-  /** Starts a new batch without overwriting the previous one. */
-  restart(): void {
-    this.out = new GrowingBuffer(this.out.bytes.length);
-    this.count = 0;
-  }
-
   /** Removes the last record, which began at `start`. */
   removeLast(start: number): void {
     this.out.length = start;
     this.count -= 1;
   }
 
-  /**
-   * Appends a message. Its id, the 16 bytes at `idAt`, is the first header, followed by the metadata.
-   * @param id null to omit that header
-   * @param payload null for a tombstone
-   * @param timestampDelta milliseconds since the first record of the batch; may be negative
-   */
-  message(
-    id: Uint8Array | null,
-    idAt: number,
-    key: Uint8Array | null,
-    payload: Uint8Array | null,
-    metadata: Metadata,
-    timestampDelta = 0,
-  ): void {
-    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + (payload?.length ?? 0), timestampDelta);
-    if (key) this.lengthAndBytes(key);
-    else this.out.byte(NULL_LENGTH);
-    if (payload) this.lengthAndBytes(payload);
-    else this.out.byte(NULL_LENGTH);
-    let headers = metadata.size === 0 ? NO_HEADERS : (restoreHeaders(metadata) ?? [...metadata].filter(isHeader));
-    // A record that mqb wrote has its id in the metadata too.
-    if (id && metadata.has(ID_HEADER)) headers = headers.filter(([name]) => name !== ID_HEADER);
-    this.varint(headers.length + (id ? 1 : 0));
-    if (id) this.idHeader(id, idAt);
-    for (const [name, value] of headers) this.header(name, value);
+  /** @param timestampDelta milliseconds since the first record of the batch; may be negative */
+  record({ key, value, id, headers }: RecordParts, timestampDelta = 0): void {
+    const { out } = this;
+    const isEncoded = "encoded" in headers;
+    const size = key.length + value.length + (isEncoded ? headers.encoded.length : 0) + (id.bytes ? ID_HEADER_SIZE : 0);
+    const start = this.begin(size, timestampDelta);
+
+    this.varint(key.bytes ? key.length : -1);
+    // `copy` is fast only while its source stays the same, so the short key is copied here.
+    for (let at = key.start; at < key.end; at++) out.bytes[out.length++] = key.bytes![at]!;
+    this.varint(value.bytes ? value.length : -1);
+    if (value.bytes) out.copy(value.bytes, value.start, value.end);
+
+    this.varint((isEncoded ? headers.count : headers.length) + (id.bytes ? 1 : 0));
+    if (id.bytes) this.idHeader(id.bytes, id.start);
+    if (isEncoded) out.put(headers.encoded);
+    else for (const [name, text] of headers) this.header(name, text);
     this.finish(start);
   }
 
   /** Appends an arbitrary record, such as a reply. */
-  plain(key: Uint8Array | null, value: Uint8Array | null, headers: readonly (readonly [string, string])[]): void {
-    const start = this.begin(RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0));
-    for (const part of [key, value]) {
-      if (part) this.lengthAndBytes(part);
-      else this.out.byte(NULL_LENGTH);
-    }
-    this.varint(headers.length);
-    for (const [name, value] of headers) this.header(name, value);
-    this.finish(start);
+  plain(key: Uint8Array | null, value: Uint8Array | null, headers: readonly Header[]): void {
+    this.record({ key: new ByteRange().set(key), value: new ByteRange().set(value), id: new ByteRange(), headers });
   }
 
-  private begin(capacity: number, timestampDelta = 0): number {
-    this.out.reserve(capacity);
+  /** @param size The bytes of the key, the value and the headers, as far as they are known. */
+  private begin(size: number, timestampDelta: number): number {
+    this.out.reserve(size + MAX_FRAMING);
     const start = this.out.length;
     // Reserve the predicted size of the length prefix.
-    this.prefixSize = varintSize(capacity - 40);
+    this.prefixSize = varintSize(size + USUAL_FRAMING);
     this.out.length += this.prefixSize;
     this.out.byte(0); // attributes
     this.varint(timestampDelta);
@@ -153,7 +165,7 @@ export class RecordWriter {
     const { bytes } = this.out;
     let left = value < 0 ? -value * 2 - 1 : value * 2;
     let at = this.out.length;
-    for (; left > 127; left = Math.floor(left / 128)) bytes[at++] = (left & 127) | 128;
+    for (; left > 127; left = left < 2 ** 31 ? left >> 7 : Math.floor(left / 128)) bytes[at++] = (left & 127) | 128;
     bytes[at++] = left;
     this.out.length = at;
   }
@@ -163,8 +175,4 @@ function varintSize(value: number): number {
   let size = 1;
   for (let limit = 64; value >= limit; limit *= 128) size++;
   return size;
-}
-
-function isHeader([name]: readonly [string, string]): boolean {
-  return !isReserved(name) && name !== TOMBSTONE;
 }

@@ -10,6 +10,7 @@ import {
   type Metadata,
   type MiddlewareContext,
   type MqbError,
+  NO_METADATA,
   type OpenContext,
   RECEIVED_PREFIX,
 } from "@mqb/core/plugin";
@@ -90,7 +91,7 @@ export class ChangeStep {
 
   /** Whether a message has metadata for {@link follow}. */
   static isEvent(metadata: Metadata): boolean {
-    return metadata.size > 0 && EVENT_KEYS.some((name) => metadata.has(name));
+    return metadata !== NO_METADATA && EVENT_KEYS.some((name) => metadata.has(name));
   }
 
   /**
