@@ -45,7 +45,6 @@ describe("an unknown parameter", () => {
     ["kafka://h/t?consumer=g", "input", "group_id"],
     ["kafka://h/t?from-beginning", "input", "start_from"],
     ["amqp://h?topic=t", "input", "queue"],
-    ["amqp://h?prefetch=5", "input", "prefetch_count"],
     ["redis://h?durable=g", "input", "group"],
     ["sled:a?table=t", "output", "tree"],
     ["nats://h?topic=t", "output", "subject"],
@@ -57,6 +56,12 @@ describe("an unknown parameter", () => {
     ["kafka://h/t?heders.trace=1", "output", "headers.trace"],
   ])("%s leads to its option", (uri, side, option) => {
     expect(hintOf(uri, side)).toMatch(new RegExp(`^did you mean "${option}"\\? See \`mqb describe [\\w-]+\`$`));
+  });
+
+  it("names both options that contain it", () => {
+    expect(hintOf("amqp://h?prefetch=5", "input")).toBe(
+      'did you mean "prefetch_count" or "max_prefetch_count"? See `mqb describe amqp`',
+    );
   });
 
   it.each<[string, Side, string]>([

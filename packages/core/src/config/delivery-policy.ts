@@ -2,10 +2,10 @@ import type { InputCapabilities } from "../contract/capabilities.ts";
 import type { DeliveryPolicy } from "../contract/delivery-policy.ts";
 import type { OnError } from "../contract/disposition.ts";
 import type { RetryPlan } from "../contract/retry.ts";
-import { SOURCE_PART } from "../message/origin.ts";
 import type { HandlerPlan } from "./check-handler.ts";
+import { isOneToOne } from "./message-flow.ts";
 import type { RouteOrder } from "./order.ts";
-import type { ResolvedEndpoint, ResolvedInput, ResolvedMiddleware, ResolvedOutput } from "./resolve.ts";
+import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 import type { RouteOptions } from "./route-options.ts";
 import { withDescendants } from "./stored-positions.ts";
 
@@ -133,9 +133,4 @@ function needsWholeBatches({ middlewares, output }: ResolvedEndpoint): boolean {
 
 function retainsBatches({ children, middlewares }: ResolvedEndpoint): boolean {
   return children.length > 0 || middlewares.some(({ definition }) => !definition.unsafeBufferReuse);
-}
-
-/** Whether a middleware neither splits nor merges messages, and has no state that a repeated message changes. */
-export function isOneToOne({ effects }: ResolvedMiddleware): boolean {
-  return !!effects && !effects.hazard && !effects.losesPositions && !effects.writes?.[`metadata:${SOURCE_PART}`];
 }

@@ -242,3 +242,8 @@ export function nestedIn({ definition, side, children, middlewares }: ResolvedEn
   const ofMiddlewares = new Set(middlewares.flatMap((one) => one.children));
   return children.filter((child) => child.side === side && !ofMiddlewares.has(child));
 }
+
+/** Whether a middleware neither splits nor merges messages, and has no state that a repeated message changes. */
+export function isOneToOne({ effects }: ResolvedMiddleware): boolean {
+  return !!effects && !effects.hazard && !effects.losesPositions && !effects.writes?.[`metadata:${SOURCE_PART}`];
+}

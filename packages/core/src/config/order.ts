@@ -1,7 +1,7 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { RetryPlan } from "../contract/retry.ts";
-import { isOneToOne } from "./delivery-policy.ts";
 import { mention } from "./label.ts";
+import { isOneToOne } from "./message-flow.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
 /** Whether later messages wait for one that fails. */

@@ -236,7 +236,8 @@ export class Producer {
     if (written.type === "stored") {
       this.retryCause = undefined;
       this.buffers.release(chunk.body);
-      return settled(chunk, written);
+      settled(chunk, written);
+      return;
     }
 
     gaps?.set(chunk.partition, Math.min(chunk.positions[0]!, gaps.get(chunk.partition) ?? Infinity));

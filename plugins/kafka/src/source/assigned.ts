@@ -1,6 +1,7 @@
 import type { MessageBatch, Span } from "@mqb/sdk";
 import { type Slab, slabBatch } from "@mqb/sdk/unstable";
-import { type FieldOptions, RecordFields } from "../wire/fields.ts";
+import { RecordFields } from "../wire/fields.ts";
+import type { FieldOptions } from "../wire/record-entries.ts";
 import { toCorruptError } from "./fetcher.ts";
 import type { RecordLocation } from "./newest.ts";
 import type { Partition, RecordRun, Segment } from "./partition.ts";

@@ -20,7 +20,7 @@ import { OUTPUT_TOPICS } from "../output-topics.ts";
 import { SOURCE_LINK } from "../source-link.ts";
 import { TRANSACTION_LINK, type TransactionLink } from "../transaction-source.ts";
 import { Codecs } from "../wire/codecs.ts";
-import type { FieldOptions } from "../wire/fields.ts";
+import type { FieldOptions } from "../wire/record-entries.ts";
 import { TOMBSTONE } from "../wire/names.ts";
 import { AssignedPartitions, toBatch } from "./assigned.ts";
 import { logAssignment } from "./assignment-log.ts";

@@ -4,7 +4,7 @@ import { idFromBigInt, idFromHex } from "@mqb/sdk/unstable";
 import type { RecordChunk } from "./chunk.ts";
 import { headerCount } from "./header-metadata.ts";
 import { FOREIGN_ID_HEADER, ID_HEADER } from "./names.ts";
-import type { PositionOptions } from "./record-entries.ts";
+import type { FieldOptions, RecordOrigin } from "./record-entries.ts";
 import { RecordMetadata } from "./record-metadata.ts";
 import { Cursor } from "./record-reader.ts";
 
@@ -13,15 +13,8 @@ const WORD = 2 ** 32;
 const idBytes = new Uint8Array(16);
 const idWords = new DataView(idBytes.buffer);
 
-export interface FieldOptions extends PositionOptions {
-  /** Whether a record that does not state its `mqb.change.ordering` gets `row`. */
-  readonly isOrderedByRow?: ((topic: string, partition: number, metadata: Metadata) => boolean) | undefined;
-  /** Called with the record's location when its headers exceed the limits of the exact form. */
-  readonly onInexactHeaders: (record: string) => void;
-}
-
 /** Decodes the id and metadata of one partition's records on demand. */
-export class RecordFields {
+export class RecordFields implements RecordOrigin {
   readonly topic: string;
   readonly partition: number;
   readonly options: FieldOptions;

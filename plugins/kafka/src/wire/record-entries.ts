@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import type { Metadata } from "@mqb/sdk";
 import type { RecordChunk } from "./chunk.ts";
 import { RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 
@@ -6,21 +7,29 @@ import { RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 interface FetchedRecord {
   readonly chunk: RecordChunk;
   readonly at: number;
-  readonly fields: {
-    readonly topic: string;
-    readonly topicId: string | undefined;
-    readonly partition: number;
-    readonly options: PositionOptions;
-  };
+  readonly fields: RecordOrigin;
 }
 
-export interface PositionOptions {
+/** What the records of one partition have in common. */
+export interface RecordOrigin {
+  readonly topic: string;
+  readonly topicId: string | undefined;
+  readonly partition: number;
+  readonly options: FieldOptions;
+  locate(offset: number): string;
+}
+
+export interface FieldOptions {
   /** Adds the position as `mqb.src.kafka_*`. */
   readonly addsSourceMetadata: boolean;
   /** Adds the position as `mqb.kafka.*`. */
   readonly exposesPositions: boolean;
   /** Adds `mqb.src.kafka_topic_id`. */
   readonly addsTopicId?: boolean;
+  /** Whether a record that does not state its `mqb.change.ordering` gets `row`. */
+  readonly isOrderedByRow?: ((topic: string, partition: number, metadata: Metadata) => boolean) | undefined;
+  /** Called with the record's location when its headers exceed the limits of the exact form. */
+  readonly onInexactHeaders: (record: string) => void;
 }
 
 type Entry = readonly [name: string, decode: (record: FetchedRecord) => string | undefined];
@@ -41,7 +50,10 @@ export const RECORD_ENTRIES: ReadonlyMap<Entry[0], Entry[1]> = new Map<Entry[0],
   ...positionEntries(RECORD, "exposesPositions"),
 ]);
 
-function positionEntries(names: typeof SOURCE | typeof RECORD, option: keyof PositionOptions): Entry[] {
+function positionEntries(
+  names: typeof SOURCE | typeof RECORD,
+  option: "addsSourceMetadata" | "exposesPositions",
+): Entry[] {
   return [
     [names.topic, ({ fields }) => (fields.options[option] ? fields.topic : undefined)],
     [names.partition, ({ fields }) => (fields.options[option] ? `${fields.partition}` : undefined)],

@@ -1,10 +1,9 @@
 import type { Metadata } from "@mqb/sdk";
 import { CHANGE_METADATA } from "@mqb/sdk/tables";
 import type { RecordChunk } from "./chunk.ts";
-import type { RecordFields } from "./fields.ts";
 import { addHeaders, type EncodedHeaders, foreignHeaders, mayHaveHeader, NO_HEADERS } from "./header-metadata.ts";
 import { EXACT_HEADERS } from "./names.ts";
-import { RECORD_ENTRIES } from "./record-entries.ts";
+import { RECORD_ENTRIES, type RecordOrigin } from "./record-entries.ts";
 import { Cursor } from "./record-reader.ts";
 
 /**
@@ -17,10 +16,10 @@ export class RecordMetadata implements Metadata {
   readonly at: number;
   /** Undefined if a header has a meaning for mqb. */
   readonly foreignHeaders: EncodedHeaders | undefined;
-  readonly fields: RecordFields;
+  readonly fields: RecordOrigin;
   private map: Map<string, string> | undefined;
 
-  constructor(fields: RecordFields, chunk: RecordChunk, at: number) {
+  constructor(fields: RecordOrigin, chunk: RecordChunk, at: number) {
     this.fields = fields;
     this.chunk = chunk;
     this.at = at;

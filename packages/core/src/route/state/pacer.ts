@@ -1,5 +1,5 @@
 import type { RoutePlan } from "../../config/check-route.ts";
-import { isOneToOne } from "../../config/delivery-policy.ts";
+import { isOneToOne } from "../../config/message-flow.ts";
 import { formatPath } from "../../util/path.ts";
 import type { ResolvedEndpoint } from "../../config/resolve.ts";
 import type { Clock } from "../../util/clock.ts";
