@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { simulate } from "./simulation/simulation.ts";
 
 const SEEDS = 3000;
+const GROUP = 500;
 /** The share of the seeds that must reach each state. Without them, the invariants would hold trivially. */
 const SHARES = {
   "late letter": 0.1,
@@ -16,10 +17,19 @@ const SHARES = {
   "completed drain": 0.15,
 };
 
-it(`a simulated window ends at the true totals in ${SEEDS} seeds`, { timeout: 900_000 }, async () => {
-  const reached: string[] = [];
-  for (let seed = 1; seed <= SEEDS; seed++) reached.push(...(await simulate(seed)));
+const reached: string[] = [];
 
+// Each group has its own timeout, because all seeds together take a quarter of an hour on a busy machine.
+const firstSeeds = Array.from({ length: SEEDS / GROUP }, (_, group) => 1 + group * GROUP);
+it.each(firstSeeds)(
+  `a simulated window ends at the true totals in ${GROUP} seeds from %i`,
+  { timeout: 900_000 },
+  async (first) => {
+    for (let seed = first; seed < first + GROUP; seed++) reached.push(...(await simulate(seed)));
+  },
+);
+
+it(`the ${SEEDS} seeds reach each state`, () => {
   const seeds = Map.groupBy(reached, (state) => state);
   for (const [state, share] of Object.entries(SHARES))
     expect.soft(seeds.get(state)?.length ?? 0, state).toBeGreaterThan(share * SEEDS);
