@@ -34,7 +34,11 @@ export const copy: CopyDefinition = {
     if (written["queue"] == null && !written["exchange"])
       throw errors.INVALID_CONFIG({ target, reason: "the source names no queue" }, { hint: NAME_HINT });
     const subscribes = written["subscribe_mode"] ?? written["queue"] == null;
-    const config = { ...(request.peer.content === "envelopes" && { keep_routing_key: true }), ...written };
+    const config = {
+      ...(request.peer.content === "envelopes" && { keep_routing_key: true }),
+      ...(written["prefetch_count"] == null && { max_prefetch_count: MAX_PREFETCH_COUNT }),
+      ...written,
+    };
     const { route, resume } = request;
     if (subscribes && resume && route !== undefined) return ownQueue(config, route, request);
     return subscribes ? subscription(config, request) : queue(config, request);
@@ -74,7 +78,6 @@ function queue(written: RawConfig, { peek, last, filtered, route }: CopyRequest)
     config: {
       no_declare_queue: !binds && written["arguments"] == null,
       stream_offset: "first",
-      ...(written["prefetch_count"] == null && { max_prefetch_count: MAX_PREFETCH_COUNT }),
       ...(selective && { selective }),
       ...written,
       ...(peek && { peek }),
