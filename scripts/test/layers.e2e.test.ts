@@ -70,7 +70,7 @@ it("fails when a broker connector or a template imports more than the stable ent
   const importOf = (entry: string) => `import type {} from "../../../packages/${entry}.ts";`;
   const rejected = {
     "plugins/nats/src/sdk.ts": importOf("sdk/src/unstable"),
-    "plugins/redis/src/net.ts": importOf("net/src/unstable"),
+    "plugins/mqtt/src/net.ts": importOf("net/src/unstable"),
     "plugins/aws/src/internal.ts": 'await import("@mqb/lib");',
     "templates/template/src/sdk.ts": importOf("sdk/src/unstable"),
   };
