@@ -4,7 +4,7 @@ import { coreErrors } from "../errors/errors.ts";
 import { freshId, type MessageId } from "./id.ts";
 import { parseExactly } from "./json.ts";
 
-/** String key-value pairs in insertion order, comparable to headers. That of a `Message` is a `Map`; a batch may return a view. */
+/** String key-value pairs in insertion order, comparable to headers. A `Message` holds a `Map`, but a batch may return a view. */
 export type Metadata = ReadonlyMap<string, string>;
 
 /** The shared empty metadata. Do not modify it. */

@@ -1,6 +1,6 @@
 const LENGTH_BYTES = 4;
 const SCRATCH_BYTES = 16 * 1024;
-/** A larger frame grows as its data arrives, because its length may be the text of another protocol. */
+/** A larger frame grows as its data arrives, because a server that is not Kafka can send text that reads as a huge length. */
 const TRUSTED_BYTES = 32 * 1024 * 1024;
 
 /**

@@ -192,7 +192,7 @@ export function patchRequestQueue(queue: RequestQueue): void {
   };
 }
 
-/** Passes a whole response to kafkajs. Without the empty remainder of the previous one, it does not copy the bytes. */
+/** Passes a whole response to kafkajs. Clearing `chunks` keeps it from copying the response to join it with an empty remainder. */
 export function processFrame(connection: DriverConnection, frame: Buffer): void {
   connection.chunks = [];
   connection.processData(frame);

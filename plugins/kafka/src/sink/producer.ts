@@ -286,7 +286,8 @@ export class Producer {
 
   /**
    * Pipelines the chunks of one leader, except a producer id's first batch in a partition: if that one needed a retry,
-   * the broker would store later ones before it. After that batch, a gap in the sequence numbers makes it refuse them. Calls `onSent` when all are sent.
+   * the broker would store later ones before it. Once that batch is stored, the broker refuses any that follows a gap
+   * in the sequence numbers. Calls `onSent` when all are sent.
    */
   private async sendLayers(
     write: Write,
