@@ -1,5 +1,5 @@
 import type { Side } from "@mqb/sdk";
-import type { CopyDefinition, CopyRequest, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
+import type { CopyDefinition, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
 import type { HttpConfig } from "./config.ts";
 import { bodyFormatOf } from "./sink/body.ts";
 
@@ -61,7 +61,7 @@ export const copy: CopyDefinition = {
     const config = { ...defaults, ...written };
     const notice = isGet && isSourceStored && !isResponseUsed ? DISCARDS_RESPONSES : batchSizeNotice(written);
     return {
-      config: { ...(!hasCaller && concurrencyDefaults(config, nesting)), ...config },
+      config: { ...(!hasCaller && concurrencyDefaults(config)), ...config },
       ...(notice && { notice }),
     };
   },
@@ -80,15 +80,15 @@ function hasNoBody(method: unknown): boolean {
   return /^(?:get|head)$/i.test(String(method));
 }
 
-/** Allows more requests in flight, but only one for each key. Neither suits requests that have several messages. */
-function concurrencyDefaults(config: RawConfig, nesting: CopyRequest["nesting"]): RawConfig {
+/** Allows more requests in flight, but only one write for each key. Neither suits requests that have several messages. */
+function concurrencyDefaults(config: RawConfig): RawConfig {
   if ((bodyFormatOf(config as Partial<HttpConfig>) ?? "form") !== "form") return {};
 
   // A server signals its limit with a failure, which the route must retry instead of passing it on.
   const mayAdapt = config["batch_concurrency"] == null && config["pass_through_status"] !== true;
   return {
     ...(mayAdapt && { adaptive_concurrency: ADAPTIVE_CONCURRENCY }),
-    ...(nesting === undefined && { order_by_key: true }),
+    ...(!hasNoBody(config["method"]) && { order_by_key: true }),
   };
 }
 

@@ -96,12 +96,27 @@ describe("order_by_key", () => {
   const RETRY = { retry: { max_attempts: 3, initial_interval_ms: 1 } };
   const keyed = (text: string): Message => new Message(text, new Map([["key", text[0]!]]));
 
+  const OUTPUTS = {
+    alone: (target: object) => target,
+    "with retry": (target: object) => ({ ...target, middlewares: [RETRY] }),
+    "in a fan-out": (target: object) => ({ fanout: [{ null: null }, target] }),
+    "in a switch": (target: object) => ({ switch: { metadata_key: "key", cases: { a: target }, default: target } }),
+    "in a request": (target: object) => ({
+      request: { to: { ...target, middlewares: [RETRY] }, forward_to: { null: null } },
+    }),
+  };
+
   it.each([
-    [500, [], 1],
-    [429, [], 1],
-    [500, [], 4],
-    [500, [RETRY], 1],
-  ])("keeps each key in order across a %i, with %j and concurrency %i", async (status, middlewares, concurrency) => {
+    [500, "alone", 1],
+    [429, "alone", 1],
+    [500, "alone", 4],
+    [500, "with retry", 1],
+    [500, "in a fan-out", 1],
+    [429, "in a fan-out", 4],
+    [500, "in a switch", 1],
+    [429, "in a switch", 4],
+    [500, "in a request", 1],
+  ] as const)("keeps each key in order across a %i, %s and at concurrency %i", async (status, place, concurrency) => {
     const failing = new Set(["a0", "b3", "c5"]);
     const applied: Record<string, string> = { a: "", b: "", c: "" };
     await using api = await httpStub(({ text }) => {
@@ -113,7 +128,7 @@ describe("order_by_key", () => {
       [...versions].flatMap((version) => [..."abc"].map((key) => keyed(key + version))),
     );
 
-    await drain(batches, { http: { url: api.url, order_by_key: true }, middlewares }, concurrency);
+    await drain(batches, OUTPUTS[place]({ http: { url: api.url, order_by_key: true } }), concurrency);
     expect(applied).toEqual({ a: "01234567", b: "01234567", c: "01234567" });
   });
 
@@ -135,7 +150,8 @@ it.each<[RawConfig, Partial<CopyRequest>, number | undefined, boolean | undefine
   [{ pass_through_status: true }, {}, undefined, true],
   [{ batch_size: 100 }, {}, undefined, undefined],
   [{ custom_headers: { "content-type": "application/x-ndjson" } }, {}, undefined, undefined],
-  [{}, { nesting: "branch" }, 100, undefined],
+  [{}, { nesting: "branch" }, 100, true],
+  [{ method: "GET" }, { nesting: "part" }, 100, undefined],
   [{}, { peer: { replies: true } }, undefined, undefined],
 ])("the short form %j with %j has adaptive_concurrency %s and order_by_key %s", (written, request, ...expected) => {
   const { config } = copy.target!({ url: "http://api/in", ...written }, { peer: {}, ...request } as CopyRequest);

@@ -1,7 +1,7 @@
 import type { InputCapabilities, OutputCapabilities } from "../contract/capabilities.ts";
 import type { RetryPlan } from "../contract/retry.ts";
 import { mention } from "./label.ts";
-import { isOneToOne } from "./message-flow.ts";
+import { nestedIn } from "./message-flow.ts";
 import type { ResolvedEndpoint, ResolvedInput, ResolvedOutput } from "./resolve.ts";
 
 /** Whether later messages wait for one that fails. */
@@ -60,10 +60,15 @@ export function inferOrder(
   if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
   if (retry?.keyOf) return { scope: "key", reason: `retry uses the key of ${mention(input)}`, condition };
-  // A step that combines messages would get only one of each key at a time.
-  if (output.output.ordersByKey && input.input.orderKeys && !obstacle && output.middlewares.every(isOneToOne))
-    return { scope: "key", reason: `${mention(output)} uses the key of ${mention(input)}`, condition };
+  const keyedSink = input.input.orderKeys && !obstacle && sinkOrderedByKey(output);
+  if (keyedSink) return { scope: "key", reason: `${mention(keyedSink)} uses the key of ${mention(input)}`, condition };
   return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
+}
+
+/** Finds a sink with `ordersByKey`, but not behind a step that combines messages, which would get one of each key at a time. */
+function sinkOrderedByKey(endpoint: ResolvedEndpoint): ResolvedEndpoint | undefined {
+  if (endpoint.middlewares.some(({ effects }) => effects?.losesPositions)) return undefined;
+  return endpoint.output?.ordersByKey ? endpoint : nestedIn(endpoint).map(sinkOrderedByKey).find(Boolean);
 }
 
 /** Why an output, or one nested in it, needs the order. The endpoints of middlewares receive other messages. */
