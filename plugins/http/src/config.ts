@@ -170,7 +170,7 @@ const options = z.strictObject({
     }),
   order_by_key: field(z.boolean(), false, {
     description:
-      "Send the messages of one Kafka key or SQS FIFO group one at a time and in order, also across retries. Other messages are sent concurrently. It is turned on automatically unless the route uses the responses or a request has several messages, except in mq-bridge syntax.",
+      "Send the messages of one Kafka key or SQS FIFO group one at a time and in order, also across retries. Other messages are sent concurrently. It is turned on automatically unless callers wait for the responses, the method is GET or HEAD, or a request has several messages, except in mq-bridge syntax.",
     ...output,
   }),
   tcp_keepalive_ms: field(milliseconds(), 60_000, {

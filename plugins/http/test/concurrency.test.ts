@@ -132,6 +132,31 @@ describe("order_by_key", () => {
     expect(applied).toEqual({ a: "01234567", b: "01234567", c: "01234567" });
   });
 
+  it("continues with other keys while one waits for its response", async () => {
+    const others = Promise.withResolvers<void>();
+    await using api = await httpStub(async ({ text }) => {
+      if (text === "a0") await others.promise;
+      if (text === "b2") others.resolve();
+      return {};
+    });
+
+    await drain([["a0", "b0", "a1", "b1", "b2"].map(keyed)], { http: { url: api.url, order_by_key: true } });
+    expect(api.requests.map(({ text }) => text).filter((text) => text !== "a0")).toEqual(["b0", "b1", "b2", "a1"]);
+  });
+
+  it("sends the later messages of a key after one that the server rejects", async () => {
+    await using api = await httpStub(({ text }) => (text === "a1" ? { status: 422 } : {}));
+    await drain([["a0", "a1", "a2", "a3"].map(keyed)], { http: { url: api.url, order_by_key: true } });
+    expect(api.requests.map(({ text }) => text)).toEqual(["a0", "a1", "a2", "a3"]);
+  });
+
+  it("has one message of a key in flight if a request has several", async () => {
+    await using api = await httpStub(() => ({}));
+    const messages = [0, 1, 2].map((version) => new Message(`{"v":${version}}`, new Map([["key", "a"]])));
+    await drain([messages], { http: { url: api.url, order_by_key: true, batch_size: 2, body_format: "ndjson" } });
+    expect(api.requests.map(({ text }) => text.trim())).toEqual(['{"v":0}', '{"v":1}', '{"v":2}']);
+  });
+
   it.each([
     [true, [keyed("a0"), keyed("b0"), new Message("x"), new Message("x")]],
     [false, [keyed("a0"), keyed("a1"), keyed("a2"), keyed("a3")]],

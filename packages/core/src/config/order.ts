@@ -16,6 +16,8 @@ export interface RouteOrder {
   readonly reason: string;
   /** What the order depends on outside the route, as a clause. */
   readonly condition?: string | undefined;
+  /** The sink gets the source's keys unchanged and orders them within a send, so the route only orders the sends. */
+  readonly isKeptBySink?: boolean;
 }
 
 /** Whether writing an old message after a newer one leaves the sink with the old value. */
@@ -61,13 +63,17 @@ export function inferOrder(
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
   if (retry?.keyOf) return { scope: "key", reason: `retry uses the key of ${mention(input)}`, condition };
   const keyedSink = input.input.orderKeys && !obstacle && sinkOrderedByKey(output);
-  if (keyedSink) return { scope: "key", reason: `${mention(keyedSink)} uses the key of ${mention(input)}`, condition };
+  if (keyedSink) {
+    const isKeptBySink = keyedSink === output && output.middlewares.length === 0;
+    return { scope: "key", reason: `${mention(keyedSink)} uses the key of ${mention(input)}`, condition, isKeptBySink };
+  }
   return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
 }
 
 /** Finds a sink with `ordersByKey`, but not behind a step that combines messages, which would get one of each key at a time. */
 function sinkOrderedByKey(endpoint: ResolvedEndpoint): ResolvedEndpoint | undefined {
-  if (endpoint.middlewares.some(({ effects }) => effects?.losesPositions)) return undefined;
+  const combinesMessages = endpoint.middlewares.some(({ effects }) => effects?.losesPositions);
+  if (combinesMessages) return undefined;
   return endpoint.output?.ordersByKey ? endpoint : nestedIn(endpoint).map(sinkOrderedByKey).find(Boolean);
 }
 

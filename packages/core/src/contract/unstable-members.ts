@@ -80,7 +80,10 @@ declare module "../plugin.ts" {
     readonly writesChangesToColumns?: boolean;
     /** The sink applies the truncate event of a mirror's repeated copy at once, instead of replacing the old rows at its end. */
     readonly emptiesOnRecopy?: boolean;
-    /** The sink is a slow step that must get the messages of each of the source's `orderKeys` one at a time, also across retries. */
+    /**
+     * The route keeps the order of the source's `orderKeys`, also across retries. Within a send, the sink must write the
+     * messages of a key one at a time, and skip those behind a failed one.
+     */
     readonly ordersByKey?: boolean;
   }
 

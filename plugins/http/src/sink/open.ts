@@ -65,6 +65,8 @@ export async function openSink(config: HttpConfig, context: OpenContext): Promis
     deadline: { ms, error: (isConnected) => timeoutError(target, ms, isConnected) },
     concurrency: new ConcurrencyLimit({ min, max, timeoutMs: ms, clock: context.clock }),
     step: context.slowStep(min * (bodies?.batchSize ?? 1)),
+    log: context.log,
+    orderKeys: config.order_by_key ? context.routeInput?.orderKeys : undefined,
     keepsOrder: context.keepsOrder ?? false,
     stopsAtOutage: context.retries !== undefined,
     stopsAtFailure: context.stopsAtFailure ?? false,

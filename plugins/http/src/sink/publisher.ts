@@ -18,6 +18,7 @@ import {
   failed,
   isMqbError,
   kindOf,
+  type Logger,
   type MessageBatch,
   type Metadata,
   type MqbError,
@@ -41,6 +42,7 @@ import type { OverridePolicy } from "./overrides.ts";
 import type { PathTemplate } from "./path-template.ts";
 import type { RequestHeaders } from "./request-headers.ts";
 import { ReplySource } from "./response.ts";
+import { SendQueue } from "./send-queue.ts";
 import { StreamedResponse } from "./streamed-response.ts";
 import { methodOf, pathOf } from "./target.ts";
 
@@ -60,6 +62,9 @@ export interface SinkSettings {
   readonly deadline: NonNullable<ExchangeRequest["deadline"]>;
   readonly concurrency: ConcurrencyLimit;
   readonly step: SlowStep;
+  readonly log: Logger;
+  /** The metadata that holds the key of a message, if the messages of a key are sent one at a time. */
+  readonly orderKeys: readonly string[] | undefined;
   /** See `OpenContext.keepsOrder`. */
   readonly keepsOrder: boolean;
   /** The route retries messages itself, so the rest of a batch can wait for the end of an outage. */
@@ -90,6 +95,8 @@ const INVALID_REQUEST: ReadonlySet<unknown> = new Set(["UND_ERR_INVALID_ARG", "U
 const DISCONNECTS: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"]);
 /** After this many outage errors in a row, the other requests of a batch would only add to the server's load. */
 const MAX_CONSECUTIVE_OUTAGES = 5;
+/** If this many messages of a batch wait for one key, the keys limit the requests in flight. */
+const FEW_KEYS_WAITING = 200;
 const NO_BODY = Buffer.alloc(0);
 
 /**
@@ -101,6 +108,7 @@ export class HttpPublisher implements Publisher {
   private readonly closed = new AbortScope();
   private readonly sends = new Set<BatchSend>();
   private lastError: string | undefined;
+  private hasReportedFewKeys = false;
 
   constructor(settings: SinkSettings) {
     this.settings = settings;
@@ -121,7 +129,16 @@ export class HttpPublisher implements Publisher {
       scope.release();
       this.sends.delete(send);
       this.lastError = send.lastError;
+      if (send.queue.mostWaiting >= FEW_KEYS_WAITING) this.reportFewKeys();
     }
+  }
+
+  private reportFewKeys(): void {
+    if (this.hasReportedFewKeys) return;
+    this.hasReportedFewKeys = true;
+    this.settings.log.info(
+      "the http output sends few requests at a time, because many messages have the same key; if their order does not matter, set order_by_key: false",
+    );
   }
 
   readonly close = once(async () => {
@@ -154,11 +171,9 @@ interface Call {
   readonly metadata: Metadata;
 }
 
-/**
- * Converts the messages of one batch to requests, and their responses to outcomes. Requests start in the order of the batch:
- * each message before `next` is in flight or has its outcome.
- */
+/** Converts the messages of one batch to requests, and their responses to outcomes. Requests start in the order of `queue`. */
 class BatchSend {
+  readonly queue: SendQueue;
   inFlight = 0;
   /** The latest failure that was not the fault of its message. */
   lastError: string | undefined;
@@ -166,13 +181,12 @@ class BatchSend {
   private readonly signal: AbortSignal;
   private readonly settings: SinkSettings;
   private readonly tokens: BatchTokens | undefined;
-  private readonly outcomes: Outcome[];
+  private readonly outcomes: (Outcome | undefined)[];
   /** All batches that are being sent, which share the concurrency limit. */
   private readonly sends: ReadonlySet<BatchSend>;
   /** The promises of all workers so far. Each sends one request at a time. */
   private readonly workers: Promise<void>[] = [];
   private activeWorkers = 0;
-  private next = 0;
   private consecutiveOutages = 0;
 
   constructor(batch: MessageBatch, signal: AbortSignal, settings: SinkSettings, sends: ReadonlySet<BatchSend>) {
@@ -181,7 +195,8 @@ class BatchSend {
     this.signal = signal;
     this.settings = settings;
     this.tokens = settings.client.tokens && new BatchTokens(settings.client.tokens);
-    this.outcomes = new Array<Outcome>(batch.length);
+    this.outcomes = new Array<Outcome | undefined>(batch.length);
+    this.queue = new SendQueue(batch, settings.orderKeys);
   }
 
   async run(): Promise<readonly Outcome[]> {
@@ -192,7 +207,11 @@ class BatchSend {
     slice.end();
 
     if (this.tokens?.failure !== undefined) this.lastError = reasonOf(this.tokens.failure);
-    return this.outcomes;
+
+    // The route sends the messages that have not started again.
+    let skipped: Outcome | undefined;
+    const target = this.settings.target.display;
+    return Array.from(this.outcomes, (outcome) => outcome ?? (skipped ??= failed(errors.NOT_ATTEMPTED({ target }))));
   }
 
   private get limit(): number {
@@ -200,16 +219,16 @@ class BatchSend {
   }
 
   private addWorkers(slice: Slice): void {
-    while (this.activeWorkers < this.limit && this.next < this.batch.length) this.workers.push(this.work(slice));
+    while (this.activeWorkers < this.limit && this.queue.hasReady()) this.workers.push(this.work(slice));
   }
 
-  /** Sends requests until the batch is done, or the limit has fallen below the number of workers. */
+  /** Sends requests until no message may start, or the limit has fallen below the number of workers. */
   private async work(slice: Slice): Promise<void> {
     const { bodies, clock, concurrency } = this.settings;
     this.activeWorkers += 1;
-    while (this.next < this.batch.length && this.activeWorkers <= this.limit) {
-      if (slice.isOver(this.next)) {
-        this.skipRest();
+    while (this.activeWorkers <= this.limit && this.queue.hasReady()) {
+      if (slice.isOver(this.queue.scanned - 1)) {
+        this.queue.close();
         break;
       }
 
@@ -222,7 +241,10 @@ class BatchSend {
         this.inFlight += 1;
         const outcome = await this.request(call).finally(() => (this.inFlight -= 1));
         this.consecutiveOutages = 0;
-        for (const index of indices) this.outcomes[index] = bodies?.batchSize ? ACCEPTED : outcome;
+        for (const index of indices) {
+          this.outcomes[index] = bodies?.batchSize ? ACCEPTED : outcome;
+          this.queue.release(index);
+        }
         concurrency.succeeded(startedAt);
         this.addWorkers(slice);
       } catch (error) {
@@ -239,13 +261,13 @@ class BatchSend {
     const { batch } = this;
     const { bodies } = this.settings;
     if (!bodies?.batchSize) {
-      const index = this.next++;
+      const index = this.queue.take();
       indices.push(index);
       return this.callOf(index, bodies?.render(batch, index) ?? batch.payload(index), batch.metadata(index));
     }
     const parts: Uint8Array[] = [];
-    while (parts.length < bodies.batchSize && this.next < batch.length) {
-      const index = this.next++;
+    while (parts.length < bodies.batchSize && this.queue.hasReady()) {
+      const index = this.queue.take();
       try {
         parts.push(bodies.render(batch, index));
         indices.push(index);
@@ -264,15 +286,7 @@ class BatchSend {
 
     const blocksLater = kindOf(error, "retryable") === "permanent" ? stopsAtFailure : keepsOrder;
     const isServerDown = stopsAtOutage && this.consecutiveOutages >= MAX_CONSECUTIVE_OUTAGES;
-    if (blocksLater || isServerDown) this.skipRest();
-  }
-
-  /** Leaves the messages that have not started to the route. */
-  private skipRest(): void {
-    if (this.next === this.batch.length) return;
-
-    this.outcomes.fill(failed(errors.NOT_ATTEMPTED({ target: this.settings.target.display })), this.next);
-    this.next = this.batch.length;
+    if (blocksLater || isServerDown) this.queue.close();
   }
 
   private callOf(index: number, payload: Uint8Array, own: Metadata): Call {

@@ -344,7 +344,7 @@ export class BatchRun {
     return selectSends(unfinished, {
       scope: plan.order.scope,
       limit: pacer.sliceSize,
-      onePerKey: pacer.writesEachMessage,
+      onePerKey: this.tasks.sendsOnePerKey,
       isDue: (task) => this.isDue(task, now) && !yielding?.has(task) && claims[task.index]?.mayWrite !== false,
       isExpected: (task) => {
         // Once halted, no call is awaited, so that one that hangs cannot keep the later results from being published.

@@ -75,11 +75,16 @@ export class TaskList {
 
   /** Whether the order of keys allows one send of the whole batch. Ask in its turn, on a route without a handler. */
   get maySendWhole(): boolean {
-    const { pacer, plan } = this.context;
-    if (!keyReaderOf(plan)) return true;
+    if (!keyReaderOf(this.context.plan)) return true;
 
     for (let index = 0; index < this.batch.length; index++) if (this.ticketAt(index)?.isBehind) return false;
-    return this.assignment.keys.isEmpty && !pacer.writesEachMessage;
+    return this.assignment.keys.isEmpty && !this.sendsOnePerKey;
+  }
+
+  /** Whether the messages of one send could overtake each other in the sink. */
+  get sendsOnePerKey(): boolean {
+    const { pacer, plan } = this.context;
+    return pacer.writesEachMessage && !plan.order.isKeptBySink;
   }
 
   /** Creates one task per message. Those with work from an earlier delivery skip the steps that they have passed. */
