@@ -33,7 +33,6 @@ export async function bundleCli() {
       external: EXTERNAL,
       // Identifiers are kept, so that stack traces are readable.
       minifyWhitespace: true,
-      minifySyntax: true,
       legalComments: "none",
       banner: { js: PRELUDE },
       define: { "import.meta.url": "importMetaUrl" },

@@ -16,6 +16,8 @@ export const COMMON_OPTIONS = /** @type {const} */ ({
   bundle: true,
   platform: "node",
   target: "node26",
+  // Inlines numeric constants. As variables of a bundle, they make the JSON scanner a third slower.
+  minifySyntax: true,
   metafile: true,
   write: false,
   logLevel: "warning",
