@@ -35,6 +35,8 @@ export class PlainFields {
   private readonly headers: readonly string[];
   /** The latest list for `JSON_FIELDS`. Consecutive payloads usually have the same one. */
   private recent: { readonly typed: readonly string[]; readonly json: Buffer } | undefined;
+  /** The latest metadata that needs no field, whatever the payload. The messages of a file share theirs. */
+  private withoutFields: Metadata | undefined;
 
   /**
    * @param keepTypes List the members that are not strings in `JSON_FIELDS`.
@@ -62,7 +64,8 @@ export class PlainFields {
         return `the field name ${JSON.stringify(name.slice(0, 100))} is reserved or invalid`;
       hasPayload ||= name === PAYLOAD;
     }
-    const metadataFields = metadata.size > 0 ? this.metadataFields(metadata, fields, wasEntry) : undefined;
+    const metadataFields =
+      metadata === this.withoutFields ? undefined : this.metadataFields(metadata, fields, wasEntry);
 
     // The list also tells an input that a field named `payload` is an ordinary one.
     if (this.keepTypes && (typed.length > 0 || (hasPayload && !wasEntry))) fields.push(JSON_FIELDS, this.listOf(typed));
@@ -107,6 +110,7 @@ export class PlainFields {
       ([key]) => !OMITTED_METADATA.includes(key) && !own.includes(key) && !(wasEntry && isMember(key)),
     );
     if (packed.length > 0) fields.push(PACKED_METADATA, JSON.stringify(packed));
+    if (fields.length === 0 && !names) this.withoutFields = metadata;
     return fields;
   }
 

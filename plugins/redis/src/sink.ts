@@ -32,12 +32,15 @@ const ID_FORMAT: ValueFormat = {
   expects: "MILLISECONDS or MILLISECONDS-SEQUENCE",
   parse: (text) => (/^(?:\*|\d{1,19}(?:-(?:\d{1,19}|\*))?)$/.test(text) ? text : undefined),
 };
+const BATCH_SIZE = 2048;
 const MIB = 1024 * 1024;
 /** The default `proto-max-bulk-len`. The server closes the connection on a larger value. */
 const MAX_VALUE_BYTES = 512 * MIB;
 
 export const sink = batchSink<Config, Client, Outgoing>({
   capabilities: () => ({ confirms: true, unsafeBufferReuse: true }),
+  // Each batch ends with a wait for the server. A larger one from a queue would withhold messages from its other readers.
+  hints: (_, { routeInput }) => (routeInput?.orderedCommit ? { defaultBatchSize: BATCH_SIZE } : {}),
   async open(context) {
     const { client, config, target } = context;
     if (context.drain && !isTemplate(streamOf(config, context))) await streamExists(context, true);
