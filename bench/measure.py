@@ -1,8 +1,8 @@
 """measure.py COMMAND ARG...: runs a command once and prints its resource usage, as one JSON object.
 
-wall, user and sys in seconds, rss (the peak, of the largest single process) in bytes, the exit code, and what the
-command printed. The numbers come from wait4, so they are those of this one command and of what it waited for. Python
-is all that it needs.
+wall, user and sys in seconds, rss (the peak, of the largest single process) in bytes, the exit code, and the end of
+what the command printed. The numbers come from wait4, so they are those of this one command and of what it waited for.
+Python is all that it needs.
 """
 
 import json
@@ -14,6 +14,7 @@ import threading
 import time
 
 TIMEOUT_SECONDS = 300
+OUTPUT_BYTES = 2000
 
 with tempfile.TemporaryFile() as output:
     began = time.perf_counter()
@@ -23,7 +24,7 @@ with tempfile.TemporaryFile() as output:
     _, status, usage = os.wait4(child.pid, 0)
     wall = time.perf_counter() - began
     timeout.cancel()
-    output.seek(0)
+    output.seek(max(0, output.seek(0, os.SEEK_END) - OUTPUT_BYTES))
     text = output.read().decode(errors="replace")
 
 print(

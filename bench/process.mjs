@@ -13,7 +13,7 @@ const TICKS_PER_SECOND = 100;
 export async function measure(argv, options = {}) {
   const { stdout } = await promisify(execFile)("python3", [here("measure.py"), ...argv], options);
   const { code, text, wall, user, sys, rss } = JSON.parse(stdout);
-  if (code !== 0) throw new Error(`${argv.join(" ")} exited with ${code}\n${text.slice(-2000)}`);
+  if (code !== 0) throw new Error(`${argv.join(" ")} exited with ${code}\n${text}`);
   return { wall, cpu: user + sys, rss };
 }
 

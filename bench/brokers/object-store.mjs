@@ -27,10 +27,11 @@ async function* keys(Bucket) {
   }
 }
 
-/** Yields the bytes of each object, in key order. mqb's markers are empty, and are skipped. */
+/** Yields the bytes of each object, in key order. mqb's markers are skipped. */
 export async function* objects(name) {
   const Bucket = bucketOf(name);
   for await (const Key of keys(Bucket)) {
+    if (Key.includes("_mqb/")) continue;
     const bytes = Buffer.concat(await (await client.getObject({ Bucket, Key })).Body.toArray());
     if (bytes.length > 0) yield bytes;
   }

@@ -7,7 +7,7 @@ import { RECORD, SOURCE, TOMBSTONE } from "./names.ts";
 interface FetchedRecord {
   readonly chunk: RecordChunk;
   readonly at: number;
-  readonly fields: RecordOrigin;
+  readonly origin: RecordOrigin;
 }
 
 /** What the records of one partition have in common. */
@@ -46,7 +46,7 @@ export const RECORD_ENTRIES: ReadonlyMap<Entry[0], Entry[1]> = new Map<Entry[0],
   [RECORD.keyBase64, base64Key],
   [RECORD.timestamp, ({ chunk, at }) => (chunk.timestamps[at]! < 0 ? undefined : `${chunk.timestamps[at]}`)],
   ...positionEntries(SOURCE, "addsSourceMetadata"),
-  [SOURCE.topicId, ({ fields }) => (fields.options.addsTopicId ? fields.topicId : undefined)],
+  [SOURCE.topicId, ({ origin }) => (origin.options.addsTopicId ? origin.topicId : undefined)],
   ...positionEntries(RECORD, "exposesPositions"),
 ]);
 
@@ -55,9 +55,9 @@ function positionEntries(
   option: "addsSourceMetadata" | "exposesPositions",
 ): Entry[] {
   return [
-    [names.topic, ({ fields }) => (fields.options[option] ? fields.topic : undefined)],
-    [names.partition, ({ fields }) => (fields.options[option] ? `${fields.partition}` : undefined)],
-    [names.offset, ({ fields, chunk, at }) => (fields.options[option] ? `${chunk.offsets[at]}` : undefined)],
+    [names.topic, ({ origin }) => (origin.options[option] ? origin.topic : undefined)],
+    [names.partition, ({ origin }) => (origin.options[option] ? `${origin.partition}` : undefined)],
+    [names.offset, ({ origin, chunk, at }) => (origin.options[option] ? `${chunk.offsets[at]}` : undefined)],
   ];
 }
 

@@ -16,11 +16,11 @@ export class RecordMetadata implements Metadata {
   readonly at: number;
   /** Undefined if a header has a meaning for mqb. */
   readonly foreignHeaders: EncodedHeaders | undefined;
-  readonly fields: RecordOrigin;
+  readonly origin: RecordOrigin;
   private map: Map<string, string> | undefined;
 
-  constructor(fields: RecordOrigin, chunk: RecordChunk, at: number) {
-    this.fields = fields;
+  constructor(origin: RecordOrigin, chunk: RecordChunk, at: number) {
+    this.origin = origin;
     this.chunk = chunk;
     this.at = at;
     this.foreignHeaders = chunk.bytes[chunk.headers[at]!] === 0 ? NO_HEADERS : foreignHeaders(this.headerCursor());
@@ -31,7 +31,8 @@ export class RecordMetadata implements Metadata {
   }
 
   get(name: string): string | undefined {
-    return this.map || this.needsMap(name) ? this.valueOf().get(name) : RECORD_ENTRIES.get(name)?.(this);
+    const usesMap = this.map !== undefined || this.needsMap(name);
+    return usesMap ? this.valueOf().get(name) : RECORD_ENTRIES.get(name)?.(this);
   }
 
   has(name: string): boolean {
@@ -62,15 +63,15 @@ export class RecordMetadata implements Metadata {
   valueOf(): Metadata {
     if (this.map) return this.map;
 
-    const { fields, chunk, at } = this;
-    const { options } = fields;
+    const { origin, chunk, at } = this;
+    const { options } = origin;
     const map = new Map<string, string>();
-    if (!addHeaders(this.headerCursor(), map)) options.onInexactHeaders(fields.locate(chunk.offsets[at]!));
+    if (!addHeaders(this.headerCursor(), map)) options.onInexactHeaders(origin.locate(chunk.offsets[at]!));
     for (const [name, decode] of RECORD_ENTRIES) {
       const value = decode(this);
       if (value !== undefined) map.set(name, value);
     }
-    if (!map.has(CHANGE_METADATA.ordering) && options.isOrderedByRow?.(fields.topic, fields.partition, map))
+    if (!map.has(CHANGE_METADATA.ordering) && options.isOrderedByRow?.(origin.topic, origin.partition, map))
       map.set(CHANGE_METADATA.ordering, "row");
     return (this.map = map);
   }
@@ -81,7 +82,7 @@ export class RecordMetadata implements Metadata {
 
   /** Whether an entry can come from the headers, or depends on other entries. */
   private needsMap(name: string): boolean {
-    if (name === CHANGE_METADATA.ordering && this.fields.options.isOrderedByRow) return true;
+    if (name === CHANGE_METADATA.ordering && this.origin.options.isOrderedByRow) return true;
     if (this.foreignHeaders === NO_HEADERS) return false;
     return name === EXACT_HEADERS || mayHaveHeader(this.headerCursor(), name);
   }

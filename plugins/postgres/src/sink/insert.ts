@@ -243,9 +243,10 @@ function arrayStatement(
   return {
     ...values,
     form: "arrays",
-    async run(texts, signal, rows, beforeCommit) {
-      const arrays = texts.map((elements, value) =>
-        values.jsonTypes?.[value] ? elements : `{${elements.toString("utf8", 0, elements.length - 1)}}`,
+    async run(encoded, signal, rows, beforeCommit) {
+      // A JSON column is already a binary array. The others are elements as text, each with a comma after it.
+      const arrays = encoded.map((elements, column) =>
+        values.jsonTypes?.[column] ? elements : `{${elements.toString("utf8", 0, elements.length - 1)}}`,
       );
       const { rowCount } = await write(
         (client) => raw(client, sql, arrays, name).catch(nameColumn),

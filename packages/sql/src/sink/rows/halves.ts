@@ -8,7 +8,7 @@ const MAX_WAIT_MS = 1000;
 /** A connection that fails sooner was probably refused. After a longer outage, only the route may repeat a write. */
 const MAX_REFUSAL_MS = 5000;
 /** The number of groups that are written whole after the halves have failed for the first time. It then doubles. */
-const FIRST_PAUSE = 64;
+const FIRST_PAUSED_GROUPS = 64;
 
 /**
  * Writes the halves of a group of upserts at the same time, on two connections. The second half commits only after the
@@ -21,8 +21,8 @@ const FIRST_PAUSE = 64;
 export class Halves {
   private readonly clock: Clock;
   private readonly target: string;
-  private pause = 0;
-  private nextPause = FIRST_PAUSE;
+  private pausedGroups = 0;
+  private nextPausedGroups = FIRST_PAUSED_GROUPS;
 
   constructor(clock: Clock, target: string) {
     this.clock = clock;
@@ -32,8 +32,8 @@ export class Halves {
   /** Returns the groups to write in order. Writing the first usually writes the second too. */
   of(positions: readonly number[], groupOf: (positions: readonly number[]) => BulkGroup): BulkGroup[] {
     if (positions.length < MIN_ROWS) return [groupOf(positions)];
-    if (this.pause > 0) {
-      this.pause--;
+    if (this.pausedGroups > 0) {
+      this.pausedGroups--;
       return [groupOf(positions)];
     }
 
@@ -77,7 +77,7 @@ export class Halves {
     const failure = results.find((result) => result.status === "rejected");
     if (!failure || kindOf(failure.reason, "retryable") === "permanent") return;
 
-    this.pause = this.nextPause;
-    this.nextPause *= 2;
+    this.pausedGroups = this.nextPausedGroups;
+    this.nextPausedGroups *= 2;
   }
 }
