@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { compileCached } from "./code-cache.ts";
+import { limitHeapGrowth } from "./heap-limits.ts";
 
 type Exports = typeof import("./process.ts");
 
@@ -19,6 +20,8 @@ const MINIMUM_NODE = 26;
 
 /** By then a command that keeps running has compiled the functions of its startup, and V8 has not yet discarded them. */
 const SAVE_DELAY_MS = 5000;
+/** By then a command has usually loaded its modules. */
+const LOAD_DELAY_MS = 1000;
 
 async function start(argv: readonly string[]): Promise<void> {
   // npm only warns about `engines`, and an older Node would fail later, on whichever feature it lacks.
@@ -28,8 +31,8 @@ async function start(argv: readonly string[]): Promise<void> {
   const filename = join(__dirname, "main.cjs");
   const { script, save } = compileCached(filename, variantOf(argv), process.env);
   if (save) saveAfterStartup(save);
-  // Only after the cache was saved, because V8 rejects cached code that was created with other flags.
-  setTimeout(limitHeapGrowth, SAVE_DELAY_MS).unref();
+  // Only after the caches were read or saved, because V8 rejects cached code that was created with other flags.
+  setTimeout(limitHeapGrowth, save ? SAVE_DELAY_MS : LOAD_DELAY_MS).unref();
   const bundled: { exports?: Exports } = {};
   (script.runInThisContext() as Bundle)(
     bundled,
@@ -59,12 +62,6 @@ function saveAfterStartup(save: () => void): void {
     process.off("exit", onExit);
     save();
   }, SAVE_DELAY_MS).unref();
-}
-
-/** By default, V8 lets garbage grow to three times the live heap, which dominates the memory of a long copy. */
-function limitHeapGrowth(): void {
-  if (process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag))) return;
-  process.getBuiltinModule("node:v8").setFlagsFromString("--heap-growing-percent=100");
 }
 
 start(process.argv.slice(2)).catch((error: unknown) => {
