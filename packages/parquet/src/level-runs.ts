@@ -1,3 +1,5 @@
+/** A shorter run is written faster by a loop than by a native call. */
+const MIN_FILLED_ENTRIES = 16;
 /** Each run has its levels and its length. */
 const RUN_WORDS = 2;
 const LEVEL_BITS = 16;
@@ -48,8 +50,11 @@ export class LevelRuns {
     for (let at = 0, entry = 0; at < words; at += RUN_WORDS) {
       const levels = runs[at]!;
       const end = entry + runs[at + 1]!;
-      // The arrays start as zeros.
-      if (levels === 0) entry = end;
+      if (end - entry >= MIN_FILLED_ENTRIES) {
+        definitions.fill(levels, entry, end);
+        repetitions.fill(levels >>> LEVEL_BITS, entry, end);
+        entry = end;
+      }
       for (; entry < end; entry++) {
         definitions[entry] = levels;
         if (isRepeated) repetitions[entry] = levels >>> LEVEL_BITS;
