@@ -196,6 +196,50 @@ export function replaceStepsSection(text, results) {
   return text.replace(/^(## Steps\n.*?)?(?=^## Logs\n)/ms, () => stepsSection(results));
 }
 
+/** One row per route. */
+function routeTable(routes) {
+  const rows = routes.map(({ title, count, target, tools: [mqb, ...others] }) => {
+    const speedup = (name) => {
+      const other = others.find(({ tool }) => tool === name);
+      return other && Math.floor((100 * other.wall) / mqb.wall) / 100;
+    };
+    const gain = speedup(target.tool);
+    return [
+      title,
+      integer(count / mqb.wall),
+      `${fixed(mqb.wall)} / ${fixed(mqb.cpu)}`,
+      gain < target.ratio ? `**${fixed(gain)}**` : fixed(gain),
+      `${target.ratio}`,
+      fixed(speedup("mq-bridge")),
+      peakCell([mqb], target.mebibytes),
+    ];
+  });
+  const ratios = [`Speed ÷ ${routes[0]?.target.tool}`, "Target", "Speed ÷ mq-bridge"];
+  return table(["Route", "Per second", "Wall / CPU s", ...ratios, "Peak MiB"], rows);
+}
+
+function routesSection({ date, machine, runs, routes }) {
+  return `## Routes
+
+Nested events of about 930 bytes (large) and 110 (small). mqb has its defaults and keeps each key in order; mq-bridge is tuned, and need not keep it.
+The targets are multiples of the speed of an earlier commit. A figure in bold misses its target, which for memory is 250 MiB (300 for Parquet).
+
+This section is from \`node bench/routes.mjs --runs ${runs}\` on ${date}, with ${machine}.${runs < 3 ? " On a shared machine, the ratio of one run can be off by a third." : ""}
+
+${routeTable(routes)}
+
+The profiles of the misses have the self times on the main thread in one more run:
+
+${missTable(routes)}
+
+`;
+}
+
+/** Returns RESULTS.md with new results of routes.mjs, and its other sections as they are. */
+export function replaceRoutesSection(text, results) {
+  return text.replace(/^(## Routes\n.*?)?(?=^## Files and tables\n)/ms, () => routesSection(results));
+}
+
 /** Renders RESULTS.md. */
 export function page({ date, machine, runs, failed, ...sections }) {
   const { routes, jobs, parquet, steps, logs, mirror, outbox, brokers, orders, handler, http, latency, startup } =
@@ -208,19 +252,15 @@ export function page({ date, machine, runs, failed, ...sections }) {
 
 ## Summary
 
-${summary([...routes, ...jobs, ...parquet, ...logs, ...mirror, ...brokers, ...orders, ...handler, ...http])}
+The [routes](#routes) and [steps](#steps) have tables of their own. This one covers the other jobs.
+
+${summary([...jobs, ...parquet, ...logs, ...mirror, ...brokers, ...orders, ...handler, ...http])}
 
 One run of the packed CLI with default settings on ${date}, with ${machine}. Servers and load generators share these cores.
 Each row is the median of ${runs} runs of a whole process; CPU time excludes the servers. Compare the ratios, not the rates: above 1, mqb is faster.
 [The method](README.md) describes how to repeat it.${failed.length > 0 ? ` **These benchmarks failed: ${failed.join(", ")}.**` : ""}
 
-## Routes
-
-Nested events of about 930 bytes (large) and 110 (small). mqb keeps each key in order. The targets are multiples of the speed of an earlier commit.
-
-${comparisonTable(routes)}
-
-## Files and tables
+${routesSection({ date, machine, runs, routes })}## Files and tables
 
 Rows of seven columns. Typed CSV converts two of them to numbers with a schema. Table jobs have twice as many rows as the smaller file jobs,
 which are too short for [startup](#startup) to be negligible.
@@ -294,10 +334,10 @@ ${startup.length > 0 ? startupTable(startup) : ""}
 
 ## Missed targets
 
-The targets are those in the tables, 0.8 of the plain loop for a connector, 10 ms at the 99th percentile, and ${MAX_MEBIBYTES} MiB (250 for routes, orders and handlers, 300 for Parquet).
+The targets are those in the tables, 0.8 of the plain loop for a connector, 10 ms at the 99th percentile, and ${MAX_MEBIBYTES} MiB (250 for orders and handlers, 300 for Parquet).
 The entries are self times on the main thread in one more run. While it is idle, mqb waits for a server, a core or the disk.
 
-${missTable([...routes, ...jobs, ...parquet, ...logs, ...mirror, ...underLoad, ...outbox, ...brokers, ...orders, ...handler, ...http, ...latency])}
+${missTable([...jobs, ...parquet, ...logs, ...mirror, ...underLoad, ...outbox, ...brokers, ...orders, ...handler, ...http, ...latency])}
 `;
 }
 

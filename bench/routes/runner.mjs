@@ -85,9 +85,10 @@ async function check(target, { route, load, expected }, keepsOrder) {
 /**
  * Returns `{ wall, cpu, rss }`, and throws if the output is wrong.
  * @param job `{ route, load, source, expected }`
- * @param tool `{ bridge, concurrency, isChecked, keepsOrder }`, where `bridge` is the command line that starts it.
+ * @param tool `{ bridge, concurrency, needsCheck, keepsOrder }`, where `bridge` is the command line that starts it, and
+ *   `needsCheck({ wall, isDrain })` says whether to read the output back.
  */
-export async function runRoute(job, { bridge, concurrency, isChecked, keepsOrder }) {
+export async function runRoute(job, { bridge, concurrency, needsCheck, keepsOrder }) {
   const { route, load, source, expected } = job;
   const folder = mkdtempSync(join(load.folder, "run-"));
   const reading = await source.open();
@@ -103,7 +104,7 @@ export async function runRoute(job, { bridge, concurrency, isChecked, keepsOrder
     const usage = target.isComplete
       ? await runUntilComplete(argv, folder, reading, () => target.isComplete(expected))
       : await measure(argv, { cwd: folder });
-    if (isChecked) await check(target, job, keepsOrder);
+    if (needsCheck?.({ ...usage, isDrain: !target.isComplete })) await check(target, job, keepsOrder);
     return usage;
   } finally {
     await Promise.all([target.remove(), reading.close?.()]);
