@@ -1,21 +1,18 @@
-// node bench/orders.mjs [--orders N]: the README's route from Kafka to PostgreSQL, and a route from Kafka to Kafka,
-// against a hand-written program; and the first one with a stored `retry`, against itself without. See compare.mjs for the other options.
-import { createHash, randomUUID } from "node:crypto";
+// node bench/orders.mjs [--orders N]: the README's route from Kafka to PostgreSQL, with invalid orders against a hand-written
+// program, and with a stored `retry` against itself without. See compare.mjs for the other options.
+import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import adapter, { kafka } from "./brokers/kafka.mjs";
 import { compare, parseFlags, print } from "./compare.mjs";
-import { here, MQ_BRIDGE, MQB, scratchFolder } from "./paths.mjs";
+import { here, MQB, scratchFolder } from "./paths.mjs";
 import { withClient } from "./postgres.mjs";
 import { measure as measureToEnd, routeCommand, start } from "./process.mjs";
 
 const BATCH_SIZE = 1024;
 const PARTITIONS = 3;
 const POLL_INTERVAL_MS = 20;
-const READ_TIMEOUT_MS = 60_000;
-/** A repeated id is one of this many latest ones. */
-const RECENT_IDS = 50;
 /** Their ids are above those of all other orders. */
 const WAITING = { count: 500_000, firstId: 1_000_000_000 };
 const FILTER = "status == 'paid'";
@@ -29,23 +26,19 @@ const config = join(folder, "mqb.yaml");
 const deadLetters = join(folder, "rejected.jsonl");
 
 const JOBS = [
-  { title: "Kafka → PostgreSQL, new ids", run: toTable, ratio: 1 },
-  { title: "Kafka → PostgreSQL, every tenth id repeats", run: toTable, ratio: 0.8, repeatsEvery: 10 },
-  { title: "Kafka → PostgreSQL, 1 in 1,000 is invalid", run: toTable, ratio: 0.8, invalidEvery: 1000 },
-  { title: "Kafka → filter and edit → Kafka", run: toTopic, ratio: 1 },
+  { title: "Kafka → PostgreSQL, 1 in 1,000 is invalid", ratio: 0.8, invalidEvery: 1000 },
   ...["SQLite", "PostgreSQL"].flatMap((store) => [
-    { title: `retry in ${store}, nothing waits`, run: toTable, ratio: 0.85, store },
-    { title: `retry in ${store}, 500,000 wait`, run: toTable, ratio: 0.5, store, isFilled: true },
+    { title: `retry in ${store}, nothing waits`, ratio: 0.85, store },
+    { title: `retry in ${store}, 500,000 wait`, ratio: 0.5, store, isFilled: true },
   ]),
 ];
 
-/** The last order of each partition is always new, paid and valid, so that its row marks the end of a run. */
-function orderAt(index, { repeatsEvery, invalidEvery }) {
+/** The last order of each partition is always paid and valid, so that its row marks the end of a run. */
+function orderAt(index, { invalidEvery }) {
   const isLast = index >= count - PARTITIONS;
-  const repeats = !isLast && index > RECENT_IDS && index % repeatsEvery === 0;
   const isInvalid = !isLast && index % invalidEvery === 500;
   return {
-    id: repeats ? index - 1 - ((index * 7919) % (RECENT_IDS - 1)) : index,
+    id: index,
     customer: `customer-${index % 5000}`,
     status: !isLast && index % 7 === 3 ? "open" : "paid",
     quantity: isInvalid ? "several" : (index % 9) + 1,
@@ -55,7 +48,6 @@ function orderAt(index, { repeatsEvery, invalidEvery }) {
   };
 }
 
-/** The versions of an id share a partition, so every tool must end with the same one. */
 async function fill(topic, orders) {
   const producer = kafka.producer();
   await producer.connect();
@@ -158,76 +150,7 @@ function withRetry(store, use) {
   return store ? retryIn(`sqlite:${join(folder, `${randomUUID()}.db`)}`) : use(undefined);
 }
 
-/** Returns a checksum of a topic's records that depends neither on their order nor on the order of their fields. */
-async function checksumOf(topic, expected) {
-  const records = [];
-  const consumer = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 100 });
-  await consumer.connect();
-  await consumer.subscribe({ topic, fromBeginning: true });
-  await consumer.run({
-    async eachBatch({ batch }) {
-      for (const { value } of batch.messages) records.push(JSON.stringify(Object.entries(JSON.parse(value)).sort()));
-    },
-  });
-  const deadline = Date.now() + READ_TIMEOUT_MS;
-  while (records.length < expected && Date.now() < deadline) await sleep(POLL_INTERVAL_MS);
-  await consumer.disconnect();
-  return `${records.length} records ${createHash("md5").update(records.sort().join()).digest("hex")}`;
-}
-
-function toTopic({ title, source: { url, topic }, orders }) {
-  const check = sameResults(title);
-  const paid = orders.filter(({ status }) => status === "paid").length;
-
-  const measure = async (tool, commandFor) => {
-    const target = `bench-${randomUUID()}`;
-    await adapter.create(target);
-    const admin = kafka.admin();
-    await admin.connect();
-    const written = async () =>
-      (await admin.fetchTopicOffsets(target)).reduce((sum, { high }) => sum + Number(high), 0);
-
-    try {
-      const usage = await runUntil(commandFor(target), async () => (await written()) >= paid);
-      check(tool, await checksumOf(target, await written()));
-      return usage;
-    } finally {
-      await admin.disconnect();
-      await adapter.remove(target);
-    }
-  };
-
-  // mq-bridge has no `edit`, so its mapping lists the fields that remain.
-  const { note: _, ...kept } = orders[0];
-  const mapping = Object.fromEntries(Object.keys(kept).map((field) => [field, `$.${field}`]));
-  // Only mq-bridge compresses by default.
-  const producer_options = [["compression.type", "none"]];
-  const mqBridge = (concurrency) => () =>
-    measure("mq-bridge", (target) =>
-      routeCommand(MQ_BRIDGE, config, "paid_orders", {
-        input: { kafka: { url, topic, group_id: randomUUID() }, middlewares: [{ filter: FILTER }] },
-        output: { kafka: { url, topic: target, producer_options }, middlewares: [{ transform: { mapping } }] },
-        batch_size: BATCH_SIZE,
-        concurrency,
-      }),
-    );
-
-  return {
-    mqb: (cli) =>
-      measure("mqb", (target) =>
-        routeCommand(cli, config, "paid_orders", {
-          from: `kafka://${url}/${topic}?group_id=${randomUUID()}`,
-          steps: [{ filter: FILTER }, { edit: { remove: "note" } }],
-          to: `kafka://${url}/${target}`,
-        }),
-      ),
-    "by hand": () => measure("by hand", (target) => byHand({ topic, target })),
-    "mq-bridge 1": mqBridge(1),
-    "mq-bridge 4": mqBridge(4),
-  };
-}
-
-async function runJob({ title, run, ratio, store, isFilled, ...traffic }) {
+async function runJob({ title, ratio, store, isFilled, ...traffic }) {
   const topic = `bench-${randomUUID()}`;
   const { input } = await adapter.create(topic);
   try {
@@ -235,7 +158,7 @@ async function runJob({ title, run, ratio, store, isFilled, ...traffic }) {
     await fill(topic, orders);
     return await withRetry(store, async (retry) => {
       if (isFilled) await fillStore(topic, retry);
-      const tools = run({ title, source: input.kafka, orders, retry });
+      const tools = toTable({ title, source: input.kafka, orders, retry });
       const target = { tool: retry ? "without retry" : "by hand", ratio, mebibytes: 250 };
       return await compare({ title, count, target, tools }, flags);
     });

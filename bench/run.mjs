@@ -23,6 +23,9 @@ const SERVERS = {
   redis: "redis",
 };
 
+/** The jobs of brokers.mjs that a route measures on more realistic events. */
+const COVERED_BY_ROUTES = new Set(["amqp read", "nats read", "object-store write", "redis write"]);
+
 const adapters = readdirSync(here("brokers")).map((file) => file.replace(".mjs", ""));
 const flags = parseFlags({
   rows: { type: "string", default: "1000000" },
@@ -54,7 +57,8 @@ results.startup = section(["kafka", "postgres"], "startup.mjs");
 results.brokers = flags.brokers
   .split(",")
   .filter(Boolean)
-  .flatMap((name) => section(SERVERS[name] ? [SERVERS[name]] : [], "brokers.mjs", name, runs));
+  .flatMap((name) => section(SERVERS[name] ? [SERVERS[name]] : [], "brokers.mjs", name, runs))
+  .filter(({ title }) => !COVERED_BY_ROUTES.has(title));
 
 // With the full profiles.
 writeFileSync(join(CACHE, "results.json"), JSON.stringify(results));
