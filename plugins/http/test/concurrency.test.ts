@@ -132,6 +132,25 @@ describe("order_by_key", () => {
     expect(applied).toEqual({ a: "01234567", b: "01234567", c: "01234567" });
   });
 
+  it.each([
+    [500, 1],
+    [429, 4],
+  ])("sends packed messages in order across a %i, at concurrency %i", async (status, concurrency) => {
+    const failing = new Set(["a0", "a4"]);
+    const applied: string[] = [];
+    await using api = await httpStub(({ text }) => {
+      const members = text.match(/a\d/g)!;
+      if (failing.delete(members[0]!)) return { status };
+      applied.push(...members);
+      return {};
+    });
+    const batches = ["0123", "4567"].map((versions) => [...versions].map((version) => keyed(`a${version}`)));
+    const pack = { format: "benthos_binary", max_messages: 2 };
+
+    await drain(batches, { http: { url: api.url, order_by_key: true }, middlewares: [{ pack }] }, concurrency);
+    expect(applied.join(" ")).toBe("a0 a1 a2 a3 a4 a5 a6 a7");
+  });
+
   it("continues with other keys while one waits for its response", async () => {
     const others = Promise.withResolvers<void>();
     await using api = await httpStub(async ({ text }) => {

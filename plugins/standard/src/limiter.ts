@@ -1,21 +1,17 @@
 import {
   AbortScope,
-  ACCEPTED,
   type Clock,
   type Consumer,
   defineMiddleware,
   type Delivery,
   EMPTY_DELIVERY,
   errors,
-  failed,
   type InputCapabilities,
   inputStage,
-  kindOf,
   type MessageBatch,
   type MiddlewareContext,
   Notifier,
   type OpenContext,
-  type Outcome,
   type OutputCapabilities,
   type Publisher,
   sessionKey,
@@ -25,10 +21,10 @@ import {
   wrapConsumer,
   wrapPublisher,
 } from "@mqb/sdk";
-import { isExhausted, MAX_TIMER_MS } from "@mqb/sdk/unstable";
+import { MAX_TIMER_MS } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { range } from "./batch/join.ts";
-import { isSkipped, sendPart } from "./composite.ts";
+import { type Portions, sendPortions } from "./portions.ts";
 
 const limiterSchema = z.strictObject({
   messages_per_second: z
@@ -185,7 +181,7 @@ function limitedPublisher(
   rateLimiter: RateLimiter,
   context: MiddlewareContext<OutputCapabilities>,
 ): Publisher {
-  const { clock, path } = context;
+  const { clock } = context;
   const keepsBatches = context.endpoint.middlewares.some(({ effects }) => effects?.keepsBatches);
   const portionSize = keepsBatches ? Infinity : rateLimiter.maxBatchSize;
   const step = context.slowStep(rateLimiter.maxBatchSize);
@@ -220,30 +216,21 @@ function limitedPublisher(
     }
   }
 
-  async function sendPortions(batch: MessageBatch, slice: Slice, signal: AbortSignal): Promise<readonly Outcome[]> {
-    const outcomes = new Array<Outcome>(batch.length).fill(ACCEPTED);
-    for (let from = 0; from < batch.length; from += portionSize) {
-      const to = Math.min(batch.length, from + portionSize);
-      const error = await admit(to - from, from, slice, signal);
-      if (error) return outcomes.fill(failed(error), from);
-
-      const results = (await sendPart({ publisher: inner, path, batch: batch.select(range(from, to)) }, signal)) ?? [];
-      let ofRest: Outcome | undefined;
-      for (const [offset, outcome] of results.entries()) {
-        outcomes[from + offset] = outcome;
-        ofRest ??= outcomeOfRest(outcome, context);
-      }
-      if (ofRest) return outcomes.fill(ofRest, to);
-    }
-    return outcomes;
-  }
-
   return wrapPublisher(inner, {
     async send(batch, signal) {
       if (batch.length === 0) return inner.send(batch, signal);
 
       const slice = step.begin();
-      if (batch.length > portionSize) return sendPortions(batch, slice, signal).finally(() => slice.end());
+      if (batch.length > portionSize) {
+        const portions: Portions = {
+          publisher: inner,
+          context,
+          target: TARGET,
+          size: portionSize,
+          admit: (count, started) => admit(count, started, slice, signal),
+        };
+        return sendPortions(batch, portions, signal).finally(() => slice.end());
+      }
 
       const error = await admit(batch.length, 0, slice, signal);
       slice.end(error ? 0 : batch.length * rateLimiter.msPerMessage);
@@ -258,17 +245,4 @@ function limitedPublisher(
       return inner.close();
     },
   });
-}
-
-/** If no further portion may follow a message with this outcome, returns the outcome of their messages. */
-function outcomeOfRest(outcome: Outcome, { stopsAtFailure, keepsOrder }: OpenContext): Outcome | undefined {
-  if (outcome.type !== "failed") return undefined;
-  if (isSkipped(outcome)) return outcome;
-
-  const kind = kindOf(outcome.error, "retryable");
-  const blocksLater = kind === "permanent" ? stopsAtFailure : keepsOrder;
-  if (blocksLater) return failed(errors.NOT_ATTEMPTED({ target: TARGET }));
-
-  const isSinkUnusable = kind !== "permanent" && kind !== "retryable" && !isExhausted(outcome.error);
-  return isSinkUnusable ? outcome : undefined;
 }

@@ -6,13 +6,16 @@ import {
   integer,
   type MessageBatch,
   type Metadata,
+  type MiddlewareContext,
   type Outcome,
+  type OutputCapabilities,
   type Publisher,
   wrapPublisher,
 } from "@mqb/sdk";
 import { slabBatch } from "@mqb/sdk/unstable";
 import * as z from "zod";
 import { BenthosWriter, COUNT, FRAME_FORMATS, type Frame, type FrameWriter, MqbWriter } from "./pack-format.ts";
+import { sendPortions } from "./portions.ts";
 
 export const packSchema = z.strictObject({
   format: field(z.enum(FRAME_FORMATS), "mqb", {
@@ -42,10 +45,17 @@ export const pack = defineMiddleware({
     hazard: { reason: "may combine other messages on a replay", remedy: "remove it" },
   }),
   commands: { packs: true },
-  output: packPublisher,
+  output: (inner, settings, context) => packPublisher(inOrder(inner, context), settings),
   // One reply cannot serve several messages.
   outputCapabilities: (inner) => ({ ...inner, replies: false, savesMetadata: true }),
 });
+
+/** On an ordered route, gives a concurrent sink one packed message at a time, because it cannot see the keys inside. */
+function inOrder(publisher: Publisher, context: MiddlewareContext<OutputCapabilities>): Publisher {
+  if (!context.keepsOrder || context.below.ordered) return publisher;
+  const portions = { publisher, context, target: "the pack middleware", size: 1 };
+  return wrapPublisher(publisher, { send: (frames, signal) => sendPortions(frames, portions, signal) });
+}
 
 /**
  * Sends packed messages. Each message gets the outcome of its frame; a message that cannot be packed fails permanently.

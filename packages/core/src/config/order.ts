@@ -62,19 +62,22 @@ export function inferOrder(
   if (input.input.changes && !output.output.replies && !obstacle)
     return { scope: "all", reason: `${mention(output)} passes on change events`, condition };
   if (retry?.keyOf) return { scope: "key", reason: `retry uses the key of ${mention(input)}`, condition };
-  const keyedSink = input.input.orderKeys && !obstacle && sinkOrderedByKey(output);
-  if (keyedSink) {
-    const isKeptBySink = keyedSink === output && output.middlewares.length === 0;
-    return { scope: "key", reason: `${mention(keyedSink)} uses the key of ${mention(input)}`, condition, isKeptBySink };
+  const keyedPath = input.input.orderKeys && !obstacle && pathToKeyedSink(output);
+  if (keyedPath) {
+    const sink = keyedPath.at(-1)!;
+    const reason = `${mention(sink)} uses the key of ${mention(input)}`;
+    const combiner = keyedPath.flatMap(({ middlewares }) => middlewares).find(({ effects }) => effects?.losesPositions);
+    if (combiner) return { scope: "all", reason: `${reason}, and ${combiner.name} combines several keys`, condition };
+    return { scope: "key", reason, condition, isKeptBySink: sink === output && output.middlewares.length === 0 };
   }
   return { scope: "none", reason: obstacle ?? `${mention(output)} does not replace records by key` };
 }
 
-/** Finds a sink with `ordersByKey`, but not behind a step that combines messages, which would get one of each key at a time. */
-function sinkOrderedByKey(endpoint: ResolvedEndpoint): ResolvedEndpoint | undefined {
-  const combinesMessages = endpoint.middlewares.some(({ effects }) => effects?.losesPositions);
-  if (combinesMessages) return undefined;
-  return endpoint.output?.ordersByKey ? endpoint : nestedIn(endpoint).map(sinkOrderedByKey).find(Boolean);
+/** The endpoints from this one down to a sink with `ordersByKey`. */
+function pathToKeyedSink(endpoint: ResolvedEndpoint): ResolvedEndpoint[] | undefined {
+  if (endpoint.output?.ordersByKey) return [endpoint];
+  const rest = nestedIn(endpoint).map(pathToKeyedSink).find(Boolean);
+  return rest && [endpoint, ...rest];
 }
 
 /** Why an output, or one nested in it, needs the order. The endpoints of middlewares receive other messages. */
