@@ -240,6 +240,22 @@ export function replaceRoutesSection(text, results) {
   return text.replace(/^(## Routes\n.*?)?(?=^## Files and tables\n)/ms, () => routesSection(results));
 }
 
+/** The results of commands.mjs. */
+export function commandTable(results) {
+  const rows = results.map(({ title, target = {}, tools: [mqb, baseline] }) => {
+    const gain = Math.floor((100 * baseline.wall) / mqb.wall) / 100;
+    return [
+      title,
+      against(target.seconds, mqb.wall, fixed),
+      fixed(mqb.cpu),
+      gain < target.gain ? `**${fixed(gain)}**` : fixed(gain),
+      target.seconds ? `${target.seconds} s` : `${target.gain ?? ""}`,
+      mebibytes(mqb.rss),
+    ];
+  });
+  return table(["Command", "Wall s", "CPU s", `Speed ÷ ${results[0]?.tools[1].tool}`, "Target", "Peak MiB"], rows);
+}
+
 /** Renders RESULTS.md. */
 export function page({ date, machine, runs, failed, ...sections }) {
   const { routes, jobs, parquet, steps, logs, mirror, outbox, brokers, orders, handler, http, latency, startup } =
@@ -327,6 +343,13 @@ ${comparisonTable(http)}
 From the producer's call until the message has left the bridge through a pipe, at 1,000 messages/s. It includes the server's share.
 
 ${comparisonTable(latency)}
+
+## Commands
+
+The dead letters are large events in a file, and each route copies 100 lines. Each command runs once. A figure in bold misses its target.
+\`dlq list\` reads every letter before it prints, because it sorts them by time and counts them by cause.
+
+${commandTable(sections.commands)}
 
 ## Startup
 

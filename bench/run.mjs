@@ -53,6 +53,7 @@ results.orders = section(["kafka", "postgres"], "orders.mjs", runs);
 results.handler = section(["kafka"], "handler.mjs", runs);
 results.http = section([], "http.mjs", runs);
 results.latency = section(["kafka", "nats", "postgres"], "latency.mjs", runs);
+results.commands = section(["postgres"], "commands.mjs", "--runs=1");
 results.startup = section(["kafka", "postgres"], "startup.mjs");
 results.brokers = flags.brokers
   .split(",")
