@@ -48,7 +48,11 @@ export async function readValues(topic, use) {
 export default {
   messages: 2_300_000,
   async create(topic) {
-    await withClient(kafka.admin(), (admin) => admin.createTopics({ topics: [{ topic, numPartitions: 3 }] }));
+    await withClient(kafka.admin(), async (admin) => {
+      // kafkajs's own wait fails if a busy broker does not know the topic yet. Reading the offsets retries.
+      await admin.createTopics({ topics: [{ topic, numPartitions: 3 }], waitForLeaders: false });
+      await admin.fetchTopicOffsets(topic);
+    });
     return { input: { kafka: { url, topic, group_id: topic } }, output: { kafka: { url, topic } } };
   },
   remove: (topic) => withClient(kafka.admin(), (admin) => admin.deleteTopics({ topics: [topic] })),
