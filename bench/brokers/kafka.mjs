@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { createRequire } from "node:module";
+import { setTimeout as sleep } from "node:timers/promises";
 
 const { Kafka, Partitioners } = createRequire(new URL("../../plugins/kafka/package.json", import.meta.url))("kafkajs");
 const url = process.env.MQB_TEST_KAFKA_URL ?? "127.0.0.1:28092";
@@ -21,6 +22,17 @@ export const withProducer = (use) =>
 export async function countRecords(topic, admin) {
   if (!admin) return withClient(kafka.admin(), (connected) => countRecords(topic, connected));
   return (await admin.fetchTopicOffsets(topic)).reduce((sum, { high }) => sum + Number(high), 0);
+}
+
+/** Waits until each partition of a new topic has a leader. kafkajs's own wait fails if a busy broker does not know the topic yet. */
+async function untilLed(topic, admin) {
+  for (const deadline = Date.now() + 30_000; ; await sleep(50)) {
+    try {
+      return await admin.fetchTopicOffsets(topic);
+    } catch (error) {
+      if (Date.now() > deadline) throw error;
+    }
+  }
 }
 
 /** Calls `use` with the value of each record that a topic has now. */
@@ -49,9 +61,8 @@ export default {
   messages: 2_300_000,
   async create(topic) {
     await withClient(kafka.admin(), async (admin) => {
-      // kafkajs's own wait fails if a busy broker does not know the topic yet. Reading the offsets retries.
       await admin.createTopics({ topics: [{ topic, numPartitions: 3 }], waitForLeaders: false });
-      await admin.fetchTopicOffsets(topic);
+      await untilLed(topic, admin);
     });
     return { input: { kafka: { url, topic, group_id: topic } }, output: { kafka: { url, topic } } };
   },
