@@ -39,28 +39,31 @@ export class Halves {
 
     const middle = positions.length >>> 1;
     const [first, second] = [groupOf(positions.slice(0, middle)), groupOf(positions.slice(middle))];
-    let early: PromiseSettledResult<unknown> | undefined;
-    let isLate = false;
+    /** The result of the second half, if it needs no write of its own: it has committed, or met an outage. */
+    let ofSecond: PromiseSettledResult<unknown> | undefined;
 
     const writeBoth = async (signal: AbortSignal): Promise<void> => {
       const startedAt = this.clock.monotonic();
       const leading = first.writer.execute(signal);
       const following = second.writer.execute(signal, () => this.waitFor(leading));
       const results = await Promise.allSettled([leading, following]);
-      early = results[1];
-      isLate = this.clock.monotonic() - startedAt > MAX_REFUSAL_MS;
+      ofSecond = this.isFinal(results[1], startedAt) ? results[1] : undefined;
       this.pauseAfterFailure(results);
       await leading;
     };
     const writeRest = async (signal: AbortSignal): Promise<void> => {
-      if (early?.status === "fulfilled") return;
-      if (early && isLate && kindOf(early.reason, "retryable") === "connection") throw early.reason;
-      await second.writer.execute(signal);
+      if (!ofSecond) await second.writer.execute(signal);
+      else if (ofSecond.status === "rejected") throw ofSecond.reason;
     };
     return [
       { ...first, writer: { execute: writeBoth } },
       { ...second, writer: { execute: writeRest } },
     ];
+  }
+
+  private isFinal(result: PromiseSettledResult<unknown>, startedAt: number): boolean {
+    if (result.status === "fulfilled") return true;
+    return kindOf(result.reason, "retryable") === "connection" && this.clock.monotonic() - startedAt > MAX_REFUSAL_MS;
   }
 
   /** Resolves if the first half commits in time. The server cannot detect a deadlock that includes this wait. */
