@@ -4,10 +4,11 @@ import { randomFrom } from "@mqb/testkit";
 import { describe, expect, it } from "vitest";
 import { createShell } from "../shell.ts";
 import { type Column, type Format, generateColumns, meaningOf, render } from "./columns.ts";
-import { SINKS, type Sink, type Stored } from "./sinks.ts";
+import { createSinks, type Sink, type Stored } from "./sinks.ts";
 
 const SEED = Number(process.env["MQB_TEST_SEED"] ?? 1);
 const PREFIX = 10_000;
+const SINKS = await createSinks();
 
 async function copy(sink: Sink, columns: readonly Column[], format: Format, batchSize: number) {
   const shell = await createShell();

@@ -1,11 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { createShell } from "../shell.ts";
-import { SINKS, type Sink, type Stored } from "./sinks.ts";
+import { createSinks, type Sink, type Stored } from "./sinks.ts";
 
 const HEADER = "id;price;units;born;seen;version\n";
 const CLEAN = `${HEADER}1;9.50;1234;2026-01-31;2026-01-31T14:30:00;1.10.26\n2;1120.25;980;2026-02-01;2026-02-01T09:05:00;1.2.3\n`;
 const LOCAL = `${HEADER}1;9,50;1.234;31.01.2026;31.01.2026 14:30;1.10.26\n2;1.120,25;980;01.02.2026;01.02.2026 09:05;1.2.3\n`;
+const SINKS = await createSinks();
 const TABLES = SINKS.filter(({ name, storesDocuments }) => !storesDocuments && !name.includes("Parquet"));
 
 /** Copies the files into one new target, in separate runs. */

@@ -34,14 +34,6 @@ export interface Sink {
   open(dir: string): { readonly uri: string; read(): Promise<Stored> };
 }
 
-const [postgres, mariadb, clickhouse] = await Promise.all([postgresDatabase(), mysqlDatabase(), clickhouseDatabase()]);
-const mongoClient = await MongoClient.connect(serverUrl("MONGODB"));
-const mongo = mongoClient.db(uniqueName());
-afterAll(async () => {
-  await mongo.dropDatabase();
-  await mongoClient.close();
-});
-
 const TYPE_NAMES: readonly (readonly [RegExp, TypeClass])[] = [
   [/bool|tinyint/i, "boolean"],
   [/timestamp|datetime/i, "timestamp"],
@@ -141,86 +133,102 @@ async function readParquet(paths: readonly string[]): Promise<Stored> {
 const INFORMATION_SCHEMA = "SELECT column_name, data_type FROM information_schema.columns WHERE table_name = '@'";
 const JSON_SUBSTITUTES = { integer: "number", date: "text", timestamp: "text" } as const;
 
-export const SINKS: readonly Sink[] = [
-  table("PostgreSQL", () => postgres, INFORMATION_SCHEMA, "@::text"),
-  table("MariaDB", () => mariadb, `${INFORMATION_SCHEMA} AND table_schema = DATABASE()`, "CAST(@ AS CHAR)"),
-  table(
-    "SQLite",
-    (dir) => sqliteDatabase(join(dir, "out.db")),
-    "SELECT name, type FROM pragma_table_info('@')",
-    "iif(typeof(@) = 'integer', CAST(@ AS TEXT), @)",
-  ),
-  table(
-    "ClickHouse",
-    () => clickhouse,
-    "SELECT name, type FROM system.columns WHERE table = '@'",
-    "ifNull(toString(@), '')",
-  ),
-  {
-    name: "a Parquet file",
-    open(dir) {
-      const path = join(dir, `${uniqueName()}.parquet`);
-      return { uri: `${path}?compression=none`, read: () => readParquet([path]) };
+/** Creates databases that last until the end of the calling test file. Each file needs its own, because files can share this module. */
+export async function createSinks(): Promise<readonly Sink[]> {
+  const [postgres, mariadb, clickhouse] = await Promise.all([
+    postgresDatabase(),
+    mysqlDatabase(),
+    clickhouseDatabase(),
+  ]);
+  const mongoClient = await MongoClient.connect(serverUrl("MONGODB"));
+  const mongo = mongoClient.db(uniqueName());
+  afterAll(async () => {
+    await mongo.dropDatabase();
+    await mongoClient.close();
+  });
+
+  return [
+    table("PostgreSQL", () => postgres, INFORMATION_SCHEMA, "@::text"),
+    table("MariaDB", () => mariadb, `${INFORMATION_SCHEMA} AND table_schema = DATABASE()`, "CAST(@ AS CHAR)"),
+    table(
+      "SQLite",
+      (dir) => sqliteDatabase(join(dir, "out.db")),
+      "SELECT name, type FROM pragma_table_info('@')",
+      "iif(typeof(@) = 'integer', CAST(@ AS TEXT), @)",
+    ),
+    table(
+      "ClickHouse",
+      () => clickhouse,
+      "SELECT name, type FROM system.columns WHERE table = '@'",
+      "ifNull(toString(@), '')",
+    ),
+    {
+      name: "a Parquet file",
+      open(dir) {
+        const path = join(dir, `${uniqueName()}.parquet`);
+        return { uri: `${path}?compression=none`, read: () => readParquet([path]) };
+      },
     },
-  },
-  {
-    name: "a Parquet folder",
-    open(dir) {
-      const path = join(dir, uniqueName());
-      const names = () =>
-        readdirSync(path, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".parquet"));
-      return {
-        uri: `${path}/?format=parquet&compression=none`,
-        read: () =>
-          readParquet(
-            names()
-              .sort()
-              .map((name) => join(path, name)),
-          ),
-      };
+    {
+      name: "a Parquet folder",
+      open(dir) {
+        const path = join(dir, uniqueName());
+        const names = () =>
+          readdirSync(path, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".parquet"));
+        return {
+          uri: `${path}/?format=parquet&compression=none`,
+          read: () =>
+            readParquet(
+              names()
+                .sort()
+                .map((name) => join(path, name)),
+            ),
+        };
+      },
     },
-  },
-  {
-    name: "MongoDB",
-    storesDocuments: true,
-    substitutes: { integer: "number", date: "timestamp" },
-    open() {
-      const name = uniqueName();
-      const url = new URL(serverUrl("MONGODB"));
-      url.pathname = mongo.databaseName;
-      url.searchParams.set("collection", name);
-      const read = async () => fromDocuments(await mongo.collection(name).find({}, { promoteValues: false }).toArray());
-      return { uri: url.href, read };
+    {
+      name: "MongoDB",
+      storesDocuments: true,
+      substitutes: { integer: "number", date: "timestamp" },
+      open() {
+        const name = uniqueName();
+        const url = new URL(serverUrl("MONGODB"));
+        url.pathname = mongo.databaseName;
+        url.searchParams.set("collection", name);
+        const read = async () =>
+          fromDocuments(await mongo.collection(name).find({}, { promoteValues: false }).toArray());
+        return { uri: url.href, read };
+      },
     },
-  },
-  {
-    name: "JSON Lines",
-    storesDocuments: true,
-    substitutes: JSON_SUBSTITUTES,
-    open(dir) {
-      const path = join(dir, `${uniqueName()}.jsonl`);
-      const lines = () => readFileSync(path, "utf8").trimEnd().split("\n");
-      return {
-        uri: `${path}?infer_types=true`,
-        read: async () => fromDocuments(lines().map((line) => parseExactly(line))),
-      };
+    {
+      name: "JSON Lines",
+      storesDocuments: true,
+      substitutes: JSON_SUBSTITUTES,
+      open(dir) {
+        const path = join(dir, `${uniqueName()}.jsonl`);
+        const lines = () => readFileSync(path, "utf8").trimEnd().split("\n");
+        return {
+          uri: `${path}?infer_types=true`,
+          read: async () => fromDocuments(lines().map((line) => parseExactly(line))),
+        };
+      },
     },
-  },
-  {
-    name: "Meilisearch",
-    storesDocuments: true,
-    substitutes: JSON_SUBSTITUTES,
-    lacksLongNumbers: true,
-    stopsAtMisfit: true,
-    open() {
-      const [url, name, key] = [serverUrl("MEILISEARCH"), uniqueName(), process.env["MQB_TEST_MEILISEARCH_KEY"]];
-      const headers = { authorization: `Bearer ${key}` };
-      onTestFinished(async () => void (await fetch(`${url}/indexes/${name}`, { method: "DELETE", headers })));
-      const read = async () => {
-        const response = await fetch(`${url}/indexes/${name}/documents?limit=20000`, { headers });
-        return fromDocuments(parseExactly<{ results: Record<string, unknown>[] }>(await response.text()).results);
-      };
-      return { uri: `${url.replace("http", "meilisearch")}/${name}?api_key=${key}&primary_key=id`, read };
+    {
+      name: "Meilisearch",
+      storesDocuments: true,
+      substitutes: JSON_SUBSTITUTES,
+      lacksLongNumbers: true,
+      stopsAtMisfit: true,
+      open() {
+        const [url, name, key] = [serverUrl("MEILISEARCH"), uniqueName(), process.env["MQB_TEST_MEILISEARCH_KEY"]];
+        const headers = { authorization: `Bearer ${key}` };
+        onTestFinished(async () => void (await fetch(`${url}/indexes/${name}`, { method: "DELETE", headers })));
+        const read = async () => {
+          const response = await fetch(`${url}/indexes/${name}/documents?limit=20000`, { headers });
+          return fromDocuments(parseExactly<{ results: Record<string, unknown>[] }>(await response.text()).results);
+        };
+        return { uri: `${url.replace("http", "meilisearch")}/${name}?api_key=${key}&primary_key=id`, read };
+      },
     },
-  },
-];
+  ];
+}
