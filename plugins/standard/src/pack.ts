@@ -50,7 +50,7 @@ export const pack = defineMiddleware({
   outputCapabilities: (inner) => ({ ...inner, replies: false, savesMetadata: true }),
 });
 
-/** On an ordered route, gives a concurrent sink one packed message at a time, because it cannot see the keys inside. */
+/** On an ordered route, sends one packed message at a time to a concurrent sink, which cannot see the keys inside them. */
 function inOrder(publisher: Publisher, context: MiddlewareContext<OutputCapabilities>): Publisher {
   if (!context.keepsOrder || context.below.ordered) return publisher;
   const portions = { publisher, context, target: "the pack middleware", size: 1 };
