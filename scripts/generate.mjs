@@ -15,7 +15,6 @@ import { errorTables, problemCodes } from "./generate/error-tables.mjs";
 import { expressionSections } from "./generate/expression-page.mjs";
 import { limitsPage } from "./generate/limits-page.mjs";
 import { pluginManifest } from "./generate/manifest.mjs";
-import { NIGHTLY_PAGE, nightlyPage } from "./generate/nightly-page.mjs";
 import { Outputs, read } from "./generate/outputs.mjs";
 import { generateMetadata } from "./generate/package-metadata.mjs";
 import { generateScripts } from "./generate/package-scripts.mjs";
@@ -24,7 +23,6 @@ import { referencePages } from "./generate/reference-pages.mjs";
 import { generateReferences } from "./generate/references.mjs";
 import { schemaFile } from "./generate/schema-file.mjs";
 import { withSnippets } from "./generate/snippets.mjs";
-import { JOBS } from "./testing/nightly.mjs";
 import { pendingChangesets, withUnreleased } from "./upgrades/changesets.mjs";
 import { pluginPackages, root, workspacePackages } from "./workspace.mjs";
 
@@ -80,7 +78,6 @@ async function documents() {
   for (const page of ["deploy", "docs"].flatMap(markdownFiles)) {
     if (!page.startsWith("docs/reference/")) outputs.file(page, withSnippets(page));
   }
-  outputs.file(NIGHTLY_PAGE, nightlyPage(Object.keys(JOBS)));
   const changes = pendingChangesets().map(({ text }) => text);
   outputs.file("CHANGELOG.md", withUnreleased(read("CHANGELOG.md") ?? "", changes));
   outputs.file("README.md", withSnippets("README.md"));

@@ -34,6 +34,10 @@ jobs:
           - nats-soak
     env:
       JOB: ${{ matrix.job }}
+    defaults:
+      run:
+        # Naming the shell turns on `pipefail`, without which `tee` would hide a failure.
+        shell: bash
     steps:
       - uses: actions/checkout@v5
       # The image job needs the runner's Docker engine. The others need Debian, to install their servers.
@@ -43,42 +47,14 @@ jobs:
           node-version: 26
           package-manager-cache: false
       - if: matrix.job == 'image'
-        run: npm run test:nightly image
+        run: npm run test:nightly image 2>&1 | tee "$RUNNER_TEMP/$JOB.log"
       - if: matrix.job != 'image'
-        run: docker compose --file tests/compose.yaml run --name nightly --env CI tests npm run test:nightly "$JOB"
-      - if: always() && matrix.job != 'image'
-        run: docker cp "nightly:/workspace/docs/nightly-results/$JOB.json" docs/nightly-results
+        run: docker compose --file tests/compose.yaml run --rm --env CI tests npm run test:nightly "$JOB" 2>&1 | tee "$RUNNER_TEMP/$JOB.log"
       - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: result-${{ matrix.job }}
-          path: docs/nightly-results/${{ matrix.job }}.json
-
-  results:
-    name: Update the results page
-    needs: nightly
-    if: ${{ !cancelled() }}
-    runs-on: ubuntu-latest
-    permissions:
-      contents: write
-      pull-requests: write
-    steps:
-      - uses: actions/checkout@v5
-      - uses: pnpm/action-setup@v4
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
-      - uses: actions/download-artifact@v5
-        with:
-          pattern: result-*
-          merge-multiple: true
-          path: docs/nightly-results
-      - run: pnpm install --frozen-lockfile && pnpm generate
-      - uses: peter-evans/create-pull-request@v7
-        with:
-          branch: nightly-results
-          commit-message: "docs(nightly): update the results"
-          title: "docs(nightly): update the results"
+          name: ${{ matrix.job }}
+          path: ${{ runner.temp }}/${{ matrix.job }}.log
 
   coverage:
     runs-on: ubuntu-latest

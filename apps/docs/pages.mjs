@@ -91,7 +91,6 @@ export const project = {
   title: "Project",
   pages: [
     page("bench/RESULTS.md", "benchmarks.md"),
-    doc("nightly.md"),
     page("ARCHITECTURE.md", "architecture.md"),
     doc("principles.md"),
     doc("private-apis.md"),

@@ -55,10 +55,6 @@ async function check({ description, command }) {
     assert.equal(mqb("copy", TABLE, "-"), written.join(""));
   }
 
-  const counts = { rounds: 1, messages: written.length, lost: 0, duplicated: 0 };
-  const casesFile = process.env["MQB_NIGHTLY_CASES"];
-  if (casesFile)
-    writeFileSync(casesFile, JSON.stringify([{ name: "file-sqlite", passed: true, ...counts, detail: description }]));
   process.stdout.write(`ok: ${written.length} rows and one restart; ${description}\n`);
 }
 

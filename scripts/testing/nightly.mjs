@@ -1,9 +1,5 @@
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { run } from "../bootstrap.mjs";
-import { NIGHTLY_PAGE, nightlyPage, RECORDS } from "../generate/nightly-page.mjs";
-import { root, workspacePackages } from "../workspace.mjs";
+import { workspacePackages } from "../workspace.mjs";
 import { Results, runVitest } from "./results.mjs";
 import { withServices } from "./services.mjs";
 import { nightlyFiles, tierOf } from "./tiers.mjs";
@@ -11,8 +7,7 @@ import { nightlyFiles, tierOf } from "./tiers.mjs";
 const CHAOS_ROUNDS = 20;
 
 /**
- * Each job takes less than an hour on two cores. It fails by throwing or by adding a failure to `results`. A job that
- * moves messages writes its counts to the file in `MQB_NIGHTLY_CASES`, as an array of `NightlyCase`.
+ * Each job takes less than an hour on two cores. It fails by throwing or by adding a failure to `results`.
  * @type {Record<string, (env: NodeJS.ProcessEnv, results: Results) => void>}
  */
 export const JOBS = {
@@ -52,46 +47,22 @@ export function runNightly(patterns, env, results) {
 }
 
 /**
- * Runs a job, prints its result and records it for the documentation.
+ * Runs a job and prints its result.
  * @param {string} name
  * @param {NodeJS.ProcessEnv} env
  */
 function runJob(name, env) {
-  const commit = describeCheckout();
-  const startedAt = new Date();
-  const casesFile = join(root, ".cache", `${name}-cases.json`);
-  mkdirSync(dirname(casesFile), { recursive: true });
-  rmSync(casesFile, { force: true });
+  const startedAt = Date.now();
   const results = new Results();
   try {
-    JOBS[name]?.({ ...env, MQB_NIGHTLY_CASES: casesFile }, results);
+    JOBS[name]?.(env, results);
     if (results.total === 0) results.passed = 1;
   } catch (error) {
     results.fail(`${name}: ${/** @type {Error} */ (error).message}`);
   }
-  const { passed, failed, skipped } = results;
-  /** @type {import("../generate/nightly-page.mjs").NightlyRecord} */
-  const record = {
-    commit,
-    date: startedAt.toISOString().slice(0, 10),
-    minutes: Math.ceil((Date.now() - startedAt.getTime()) / 60_000),
-    passed,
-    failed,
-    skipped,
-    cases: existsSync(casesFile) ? JSON.parse(readFileSync(casesFile, "utf8")) : [],
-  };
-  mkdirSync(join(root, RECORDS), { recursive: true });
-  writeFileSync(join(root, RECORDS, `${name}.json`), `${JSON.stringify(record, undefined, 2)}\n`);
-  writeFileSync(join(root, NIGHTLY_PAGE), nightlyPage(Object.keys(JOBS)));
-  process.stdout.write(`\n${name} at ${commit}, ${record.minutes} min:\n${results.format()}\n\n`);
+  const minutes = Math.ceil((Date.now() - startedAt) / 60_000);
+  process.stdout.write(`\n${name}, ${minutes} min:\n${results.format()}\n\n`);
   return results;
-}
-
-/** The abbreviated commit. Local changes, other than the results of earlier jobs, add `-dirty`. */
-function describeCheckout() {
-  const git = (/** @type {string[]} */ ...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
-  const changes = git("status", "--porcelain", "--", `:!${RECORDS}`, `:!${NIGHTLY_PAGE}`);
-  return `${git("rev-parse", "--short=8", "HEAD")}${changes === "" ? "" : "-dirty"}`;
 }
 
 /**

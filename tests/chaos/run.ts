@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { type ChaosResult, runChaosTest } from "./src/chaos-test.ts";
 import { pairs } from "./src/pairs/index.ts";
 import { EVENT_KINDS, type EventKind } from "./src/plan.ts";
-import { nightlyCase, recordCases, report } from "./src/report.ts";
+import { report } from "./src/report.ts";
 import { install, isInstalled } from "./src/servers.ts";
 
 const SHORT = 8;
@@ -70,10 +70,9 @@ for (const pair of pairs.filter(({ name }) => positionals.length === 0 || positi
     ...(events && { events }),
   };
   const result = await runChaosTest(pair, options);
-  const { passed, messages, lost, duplicated } = nightlyCase(result);
-  log(`${passed ? "passed" : "FAILED"}: ${messages} rows, ${lost} lost, ${duplicated} duplicated`);
+  const { rows, lost, duplicates } = result.rowCounts;
+  log(`${result.failures.length === 0 ? "passed" : "FAILED"}: ${rows} rows, ${lost} lost, ${duplicates} duplicated`);
   results.push(result);
-  recordCases(results.map(nightlyCase));
 }
 console.log(report(results));
 // An injected fault must be detected in every pair.

@@ -1,9 +1,8 @@
 // `pnpm test:soak`; see README.md.
 import { parseArgs } from "node:util";
-import { recordCases } from "./src/report.ts";
 import { isInstalled } from "./src/servers.ts";
 import { brokers } from "./src/soak/brokers.ts";
-import { soakCase, soakReport } from "./src/soak/report.ts";
+import { soakReport } from "./src/soak/report.ts";
 import { runSoak, type SoakResult } from "./src/soak/soak.ts";
 
 const USAGE = `usage: pnpm test:soak [BROKER…] [--minutes 30] [--restart-every 120] [--rate ROWS]
@@ -40,5 +39,4 @@ for (const name of positionals.length > 0 ? positionals : Object.keys(brokers)) 
   results.push(await runSoak(name, brokers[name]!, { seconds: 60 * minutes, restartEvery, rate, log }));
 }
 console.log(soakReport(results));
-recordCases(results.map(soakCase));
 if (results.some(({ failures }) => failures.length > 0)) process.exitCode = 1;

@@ -1,4 +1,3 @@
-import { writeFileSync } from "node:fs";
 import type { ChaosResult } from "./chaos-test.ts";
 
 const COLUMNS = [
@@ -44,17 +43,4 @@ export function report(results: readonly ChaosResult[]): string {
       : ["", `${pair} with --seed ${seed} --rounds ${rounds}:`, ...failures.map((failure) => `  ${failure}`)],
   );
   return [...lines, "", ...events, ...details].join("\n");
-}
-
-/** A row of docs/nightly.md. */
-export function nightlyCase({ pair, seed, rounds, rowCounts, maxDuplicates, failures }: ChaosResult) {
-  const { rows: messages, lost, duplicates: duplicated } = rowCounts;
-  const detail = `seed ${seed}, ${maxDuplicates} duplicates allowed`;
-  return { name: pair, passed: failures.length === 0, rounds, messages, lost, duplicated, detail };
-}
-
-/** Passes the counts to the nightly runner, if it started this process. */
-export function recordCases(cases: readonly ReturnType<typeof nightlyCase>[]): void {
-  const file = process.env["MQB_NIGHTLY_CASES"];
-  if (file) writeFileSync(file, JSON.stringify(cases));
 }

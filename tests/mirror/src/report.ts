@@ -15,12 +15,6 @@ export function hasFailed(results: readonly RunResult[]): boolean {
   return hasFault || count(results, "stopped") >= MAX_STOPPED_SHARE * results.length;
 }
 
-/** A row of docs/nightly.md. */
-export function nightlyCase(results: readonly RunResult[]) {
-  const detail = `${count(results, "difference")} silent differences, ${count(results, "leak")} leaks, ${count(results, "error")} errors, ${count(results, "stopped")} stopped`;
-  return { name: "all pairs", passed: !hasFailed(results), rounds: results.length, detail };
-}
-
 /** The command that repeats a run, and its findings. */
 export function describeRun({ seed, source, target, mode, findings }: RunResult): string {
   const command = `pnpm test:mirror --seed ${seed} --source ${source} --target ${target}${mode ? ` --mode ${mode}` : ""}`;

@@ -34,15 +34,6 @@ export function soakReport(results: readonly SoakResult[]): string {
   ].join("\n");
 }
 
-/** A row of docs/nightly.md. */
-export function soakCase({ broker, restarts, rows, lost, duplicates, samples, failures }: SoakResult) {
-  const memory = thirds(samples)
-    .filter(({ metric }) => metric === "rss" || metric === "heapUsed")
-    .map(({ metric, means }) => `${metric} ${means.map((mean) => (mean / MEBIBYTE).toFixed(1)).join(" → ")} MiB`);
-  const counts = { rounds: restarts, messages: rows, lost, duplicated: duplicates };
-  return { name: broker, passed: failures.length === 0, ...counts, detail: memory.join(", ") };
-}
-
 function table(head: readonly string[], rows: readonly (readonly unknown[])[]): string[] {
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
 }
