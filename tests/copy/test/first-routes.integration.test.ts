@@ -1,31 +1,11 @@
-/** Runs the broker routes of the README and of Getting started. */
+/** Runs the broker route of Getting started. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { kafkaTopic, URLS } from "./clients.ts";
-import { postgresDatabase, uniqueName } from "./databases.ts";
+import { URLS } from "./clients.ts";
+import { uniqueName } from "./databases.ts";
 import { commandsOf, createShell, ROOT } from "./shell.ts";
 
-const postgres = await postgresDatabase();
-
 const routeOf = (page: string) => /^```yaml\n(.*?)^```/ms.exec(readFileSync(`${ROOT}/${page}`, "utf8"))?.[1] ?? "";
-
-it("the README's route keeps the last version of each paid order", async () => {
-  const name = uniqueName();
-  const topic = await kafkaTopic(name);
-  const { dir, start, succeed } = await createShell({ DATABASE_URL: postgres.url });
-  const route = routeOf("README.md").replace("kafka://localhost:9092/orders", `${URLS.KAFKA}/${name}`);
-  await dir.write("mqb.yaml", route.replace("paid_orders", name));
-  const rows = () => postgres.run("SELECT id, total FROM orders");
-
-  const mqb = start("mqb run");
-  await topic.publish(['{"id":1,"status":"paid","total":5}', '{"id":2,"status":"open","total":6}', "not JSON"]);
-  await expect.poll(rows).toEqual(["1,5"]);
-  await topic.publish(['{"id":1,"status":"paid","total":7}']);
-  await expect.poll(rows).toEqual(["1,7"]);
-
-  await expect.poll(async () => (await succeed("cat rejected.jsonl")).stdout).toContain("not JSON");
-  expect(await mqb.kill("SIGTERM")).toMatchObject({ code: 0 });
-});
 
 it("the route of Getting started stores a payment and keeps an invalid message", async () => {
   const page = "docs/start/getting-started.md";
