@@ -1,4 +1,4 @@
-// node bench/orders.mjs [--orders N]: the README's route from Kafka to PostgreSQL, with invalid orders against a hand-written
+// node bench/orders.mjs [--orders N]: a route from Kafka to PostgreSQL, with invalid orders against a hand-written
 // program, and with a stored `retry` against itself without. See compare.mjs for the other options.
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";

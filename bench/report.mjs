@@ -318,7 +318,7 @@ ${connectorTable(brokers)}
 
 ## Orders
 
-The README's route: Kafka, a filter that keeps six of seven orders, and an upsert with \`dead_letter\`. The hand-written program uses kafkajs and pg.
+The route has Kafka, a filter that keeps six of seven orders, and an upsert with \`dead_letter\`. The hand-written program uses kafkajs and pg.
 It sends one \`unnest\` upsert for each fetch, with only the last version of an id, and skips the invalid orders, which have text in an integer column.
 The jobs with \`retry\` compare the route with itself. Their waiting messages have other keys than the orders.
 
