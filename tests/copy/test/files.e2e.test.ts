@@ -4,8 +4,6 @@ import { describe, expect, it } from "vitest";
 import { createShell, recipe } from "./shell.ts";
 
 const command = recipe("copy/files");
-const folders = recipe("copy/folders");
-const parquet = recipe("copy/parquet");
 const ORDERS = "id,customer\n1,Ada\n2,Grace\n3,Ada\n";
 
 it("converts, tails and splits a file", async () => {
@@ -15,13 +13,13 @@ it("converts, tails and splits a file", async () => {
   writeFileSync(dir.file("rates.csv"), Buffer.from("city;rate\nZürich;2\n", "latin1"));
 
   await succeed(command("mqb copy orders.csv orders.parquet"));
-  const { lines } = await succeed(command("--last 2"));
+  const { lines } = await succeed("mqb copy orders.parquet - --last 2");
   expect(lines.map((line) => JSON.parse(line).customer)).toEqual(["Grace", "Ada"]);
   await succeed(command("latin1"));
   expect(read("rates.jsonl")).toBe('{"city":"Zürich","rate":"2"}\n');
   await succeed(command("by-customer"));
   expect(read("by-customer/Ada.csv")).toBe("id,customer\n1,Ada\n3,Ada\n");
-  await succeed(command("parts/"));
+  await succeed("mqb copy orders.csv 'parts/?format=csv&roll_rows=2'");
   const parts = readdirSync(dir.file("parts")).filter((name) => name.endsWith(".csv"));
   expect(parts.sort().map((name) => read(`parts/${name}`))).toEqual([
     "id,customer\n1,Ada\n2,Grace\n",
@@ -32,10 +30,12 @@ it("converts, tails and splits a file", async () => {
 it("reads local conventions", async () => {
   const { dir, succeed } = await createShell();
   writeFileSync(dir.file("export.txt"), "Report\n1|Ada\n");
-  await succeed(command("export.txt"));
+  await succeed("mqb copy 'export.txt?csv.separator=|&csv.skip=1&csv.header=false' export.csv");
   expect(readFileSync(dir.file("export.csv"), "utf8")).toBe("column1,column2\n1,Ada\n");
   writeFileSync(dir.file("invoices.csv"), "day;total\n03.04.2024;1.234,56\nNA;NULL\n");
-  await succeed(command("invoices.csv"));
+  await succeed(
+    "mqb copy 'invoices.csv?csv.decimal=,&csv.date_format=DD.MM.YYYY&csv.null_values=NULL,NA' invoices.parquet",
+  );
   expect((await succeed("mqb copy invoices.parquet '-?format=tsv'")).lines).toEqual([
     "day\ttotal",
     "2024-04-03\t1234.56",
@@ -48,8 +48,8 @@ it("converts a JSON array to CSV and back", async () => {
   const items = [{ name: "Ada" }, { name: "Grace" }];
   writeFileSync(dir.file("items.json"), JSON.stringify(items));
 
-  await succeed(command("items.json items.csv"));
-  await succeed(command("items.json.gz"));
+  await succeed("mqb copy items.json items.csv");
+  await succeed("mqb copy items.csv items.json.gz");
 
   expect(JSON.parse(gunzipSync(readFileSync(dir.file("items.json.gz"))).toString())).toEqual(items);
 });
@@ -62,11 +62,11 @@ it("merges a folder or the matches of a pattern, and writes partitions", async (
   writeFileSync(dir.file("exports/_hidden.csv"), "id\n3\n");
   writeFileSync(dir.file("orders.csv"), ORDERS);
 
-  await succeed(folders("merged.csv"));
+  await succeed("mqb copy exports/ merged.csv");
   expect(readFileSync(dir.file("merged.csv"), "utf8")).toBe("id\n1\n2\n");
-  await succeed(folders("merged.jsonl"));
+  await succeed(command("merged.jsonl"));
   expect(readFileSync(dir.file("merged.jsonl"), "utf8")).toBe('{"id":"2"}\n');
-  await succeed(folders("lake/"));
+  await succeed(command("lake/"));
   expect(readdirSync(dir.file("lake")).sort()).toEqual(["_mqb", "customer=Ada", "customer=Grace"]);
 });
 
@@ -74,8 +74,8 @@ it("gives a Parquet column its declared type", async () => {
   const { dir, succeed } = await createShell();
   writeFileSync(dir.file("orders.csv"), "id,total\n1,9.5\n");
 
-  await succeed(parquet("schema.total"));
-  await succeed(parquet("orders.jsonl"));
+  await succeed(command("schema.total"));
+  await succeed("mqb copy orders.parquet orders.jsonl");
 
   expect(readFileSync(dir.file("orders.jsonl"), "utf8")).toBe('{"id":1,"total":9.50}\n');
 });
@@ -195,7 +195,7 @@ describe.each([
 it("keeps formulas as text in a CSV file for Excel", async () => {
   const { dir, succeed } = await createShell();
   writeFileSync(dir.file("contacts.jsonl"), '{"note":"=SUM(A1)","phone":"+49 30 123","balance":-5}\n');
-  await succeed(command("contacts.csv"));
+  await succeed("mqb copy contacts.jsonl 'contacts.csv?csv.bom=true'");
   expect(readFileSync(dir.file("contacts.csv"), "utf8")).toBe("\uFEFFnote,phone,balance\n'=SUM(A1),'+49 30 123,-5\n");
 });
 

@@ -14,10 +14,7 @@ import {
 import { createShell, recipe } from "./shell.ts";
 
 const [pg, my] = await Promise.all([postgresDatabase(), mysqlDatabase()]);
-const load = recipe("copy/load-csv-into-a-database");
-const exporting = recipe("copy/export-a-table");
-const between = recipe("copy/copy-a-table-between-databases");
-const incremental = recipe("copy/incremental-loads");
+const documented = recipe("copy/tables");
 
 async function setUp() {
   await pg.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
@@ -44,22 +41,27 @@ it("loads CSV files", async () => {
   writeFileSync(dir.file("orders.csv"), csv);
   expect((await run('mqb copy orders.csv "$PG?table=orders&on_conflict=skip"')).stderr).toContain("add key=COLUMN");
   expect(await pg.run("SELECT count(*) FROM pg_tables WHERE tablename = 'orders'")).toEqual(["0"]);
-  await succeed(load('mqb copy orders.csv "$PG?table=orders"'));
+  await succeed(documented('mqb copy orders.csv "$PG?table=orders"'));
   expect(await pg.run("SELECT id + 1, zip FROM orders ORDER BY id")).toEqual(["2,01234", "3,99999"]);
   await pg.run("ALTER TABLE orders ADD PRIMARY KEY (id); UPDATE orders SET zip = 'old'");
-  await succeed(load("key=id"));
+  await succeed(documented("key=id"));
   expect(await pg.run("SELECT zip FROM orders ORDER BY id")).toEqual(["01234", "99999"]);
   await pg.run("DELETE FROM orders WHERE id = 2; UPDATE orders SET zip = 'kept'");
-  expect((await succeed(load("on_conflict=skip"))).stdout).toContain("copied 1 of 2 rows");
+  expect((await succeed('mqb copy orders.csv "$PG?table=orders&on_conflict=skip"')).stdout).toContain(
+    "copied 1 of 2 rows",
+  );
   expect(await pg.run("SELECT zip FROM orders ORDER BY id")).toEqual(["kept", "99999"]);
   await pg.run("DELETE FROM orders WHERE id = 2");
-  await run(load("dlq"));
+  await run('mqb copy orders.csv "$PG?table=orders|dlq?endpoint=file:rejected.jsonl"');
   expect(linesOf("rejected.jsonl")).toEqual([expect.stringContaining("01234")]);
   expect(await pg.run("SELECT count(*) FROM orders")).toEqual(["2"]);
+  await pg.run("INSERT INTO orders VALUES (3, 'stale')");
+  await succeed(documented("--overwrite"));
+  expect(await pg.run("SELECT zip FROM orders ORDER BY id")).toEqual(["01234", "99999"]);
 
   mkdirSync(dir.file("exports"));
   for (const name of ["a", "b"]) writeFileSync(dir.file(`exports/${name}.csv.gz`), gzipSync(csv));
-  await succeed(load("exports/"));
+  await succeed(documented("exports/"));
   expect(await sqlite("shop.db").run("SELECT sum(id), min(zip) FROM orders")).toEqual(["6,01234"]);
 });
 
@@ -116,42 +118,47 @@ it("exports tables", async () => {
   const { succeed, sqlite, linesOf } = await setUp();
   const create = `CREATE TABLE orders (id int PRIMARY KEY, tenant int NOT NULL); INSERT INTO orders VALUES ${values(range(1, 7), (id) => `${id}, ${id % 2}`)}`;
   for (const database of [pg, my, sqlite("shop.db")]) await database.run(create);
-  await succeed(exporting("orders.parquet"));
+  await succeed(documented("orders.parquet"));
   expect(fieldOf((await succeed("mqb copy orders.parquet -")).lines, "id")).toEqual(range(1, 7));
-  await succeed(exporting("orders.csv"));
+  await succeed('mqb copy "$PG?table=orders" orders.csv');
   expect(linesOf("orders.csv").slice(0, 2)).toEqual(["id,tenant", "1,1"]);
-  expect((await succeed(exporting("where="))).lines).toEqual(['{"tenant":0,"id":6}', '{"tenant":1,"id":7}']);
-  expect((await succeed(exporting("count(*)"))).lines).toEqual(['{"count":7}']);
-  expect(fieldOf((await succeed(exporting("--last"))).lines, "id")).toEqual(range(3, 5));
-  await succeed(exporting("$MY"));
+  expect((await succeed('mqb copy "$PG?table=orders&where=id > 5&select_columns=tenant,id" -')).lines).toEqual([
+    '{"tenant":0,"id":6}',
+    '{"tenant":1,"id":7}',
+  ]);
+  expect((await succeed(documented("count(*)"))).lines).toEqual(['{"count":7}']);
+  expect(fieldOf((await succeed(documented("--last"))).lines, "id")).toEqual(range(3, 5));
+  await succeed(documented("orders.jsonl"));
   expect(fieldOf(linesOf("orders.jsonl"), "id")).toEqual(range(1, 7));
-  await succeed(exporting("sqlite:"));
+  await succeed(documented("orders.tsv"));
   expect(linesOf("orders.tsv").at(-1)).toBe("7\t1");
-  await succeed(exporting("--resume"));
+  await succeed(
+    'mqb copy "$PG?table=orders&cursor_column=tenant,id&checkpoint_store=position.json" export.jsonl --resume',
+  );
   expect(fieldOf(linesOf("export.jsonl"), "id")).toEqual([2, 4, 6, 1, 3, 5, 7]);
 });
 
 it("copies tables between databases", async () => {
   const { succeed, run, sqlite, linesOf } = await setUp();
   await my.run("CREATE TABLE film (film_id int PRIMARY KEY, rate decimal(4,2)); INSERT INTO film VALUES (1, 4.90)");
-  expect((await succeed(between('"$PG?table=film"'))).stderr).toContain("constraints are not copied");
+  expect((await succeed(documented('"$PG?table=film"'))).stderr).toContain("constraints are not copied");
   expect(await pg.run("SELECT film_id, rate, pg_typeof(rate)::text FROM film")).toEqual(["1,4.90,numeric"]);
-  await succeed(between("sqlite:"));
+  await succeed('mqb copy "$MY?table=film" sqlite://sakila.db');
   expect(await sqlite("sakila.db").run("SELECT film_id FROM film")).toEqual(["1"]);
 
   await my.run("CREATE TABLE actor (name text); INSERT INTO actor VALUES ('a'), ('a'); CREATE TABLE other (id int)");
-  await succeed(between("some.db"));
+  await succeed(documented("some.db"));
   expect(await sqlite("some.db").run("SELECT name FROM actor")).toEqual(["a", "a"]);
   expect(await sqlite("some.db").run("SELECT name FROM sqlite_master WHERE name = 'other'")).toEqual([]);
 
   await sqlite("sakila.db").run(`CREATE TABLE copies (id integer PRIMARY KEY, film_id int REFERENCES film);
     INSERT INTO copies VALUES (7, 1); CREATE TABLE untyped (x, y text); INSERT INTO untyped VALUES (1, 'a')`);
   await pg.run("DELETE FROM film; CREATE TABLE copies (id serial PRIMARY KEY, film_id int REFERENCES film)");
-  await succeed(between('sakila.db "$PG"'));
+  await succeed(documented('sakila.db "$PG"'));
   expect(await pg.run("INSERT INTO copies DEFAULT VALUES; SELECT id FROM copies ORDER BY id")).toEqual(["7", "8"]);
   expect(await pg.run("SELECT x, y FROM untyped")).toEqual(["1,a"]);
 
-  await succeed(between("export/"));
+  await succeed("mqb copy \"$PG?tables=*\" 'export/${metadata:table}.csv'");
   expect(linesOf("export/public.film.csv")).toEqual(["film_id,rate", "1,4.90"]);
   expect((await run('mqb copy "$PG?tables=*" all.jsonl')).stderr).toContain("one file per table");
 });
@@ -161,9 +168,9 @@ it("exports every table to a file of its own, also a table without rows", async 
   const create =
     "CREATE TABLE log (id integer PRIMARY KEY); INSERT INTO log VALUES (1); CREATE TABLE idle (a int, b text)";
   for (const database of [pg, sqlite("app.db")]) await database.run(create);
-  await succeed(between("csv/"));
+  await succeed(documented("app.db"));
   expect([linesOf("csv/log.csv"), linesOf("csv/idle.csv")]).toEqual([["id", "1"], ["a,b"]]);
-  expect((await run(between("csv/"))).stderr).toContain("--append");
+  expect((await run(documented("app.db"))).stderr).toContain("--append");
   expect(linesOf("csv/log.csv")).toEqual(["id", "1"]);
   await succeed('mqb copy "$PG" out/');
   expect([linesOf("out/public.log.jsonl"), linesOf("out/public.idle.jsonl")]).toEqual([['{"id":1}'], []]);
@@ -218,7 +225,7 @@ describe("an incremental load", () => {
     const { succeed, start } = await setUp();
     await my.run(`CREATE TABLE orders (id int PRIMARY KEY, total int, updated_at datetime NOT NULL);
       INSERT INTO orders VALUES (1, 10, '2024-01-01'), (3, 30, '2024-01-02'), (4, 40, '2024-01-02')`);
-    const command = incremental('mqb copy "$MY?table=orders&cursor_column=updated_at" "$PG?table=orders" --resume');
+    const command = documented('mqb copy "$MY?table=orders&cursor_column=updated_at" "$PG?table=orders" --resume');
     const first = await succeed(command);
     expect(first.stdout).toContain("copied 3 rows");
     expect(first.stderr).not.toContain("stores its position");
@@ -241,7 +248,7 @@ describe("an incremental load", () => {
     await succeed(command);
 
     await pg.run("UPDATE orders SET total = 0");
-    start(incremental("--follow"));
+    start('mqb copy "$MY?table=orders&cursor_column=updated_at" "$PG?table=orders" --resume --follow');
     for (const id of [5, 6]) {
       await my.run(`INSERT INTO orders VALUES (${id}, 1, '2024-01-04')`);
       await expect.poll(totals).toHaveLength(id);
@@ -254,9 +261,9 @@ describe("an incremental load", () => {
     await pg.run("CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1)");
     const tables = () => pg.run("SELECT tablename FROM pg_tables WHERE schemaname = 'public' ORDER BY 1");
     await succeed('mqb copy "$PG?table=orders&cursor_column=id" -');
-    await succeed(incremental("position.json"));
+    await succeed('mqb copy "$PG?table=orders&cursor_column=id&checkpoint_store=position.json" orders.jsonl --resume');
     await pg.run("INSERT INTO orders VALUES (2)");
-    await succeed(incremental("position.json"));
+    await succeed('mqb copy "$PG?table=orders&cursor_column=id&checkpoint_store=position.json" orders.jsonl --resume');
     expect(fieldOf(linesOf("orders.jsonl"), "id")).toEqual([1, 2]);
     expect(existsSync(dir.file("position.json"))).toBe(true);
     expect(await tables()).toEqual(["orders"]);
@@ -271,9 +278,9 @@ describe("an incremental load", () => {
   ] as const)("applies the log of $%s", async ([name, source]) => {
     const { succeed, sqlite } = await setUp();
     await source.run("CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1), (2)");
-    await succeed(incremental(`$${name}_CDC?tables=${name === "PG" ? "public.*" : "*"}`));
+    await succeed(documented(`$${name}_CDC?tables=${name === "PG" ? "public.*" : "*"}`));
     expect(await sqlite("snapshot.db").run("SELECT id FROM orders")).toEqual(["1", "2"]);
-    const command = incremental(`$${name}_CDC?tables=orders`);
+    const command = documented(`$${name}_CDC?tables=orders`);
     // Creating the slot waits for the open transactions of all tests on the server.
     const { stderr } = await succeed(`${command} --startup-timeout 120`);
     await source.run("DELETE FROM orders WHERE id = 1");
