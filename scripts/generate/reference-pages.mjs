@@ -80,17 +80,7 @@ function referenceIndex(plugins) {
 - [Database types](../types/README.md)
 - [The TypeScript API](api.md), and [what is stable](../stability.md)
 - [Compatibility with mq-bridge](../compatibility.md)
-
-## Rules in detail
-
-These pages have the exceptions and limits that the guides omit:
-
-- [Failures](failure-details.md): the \`retry\` step, sources that cannot redeliver, and time limits
-- [Delivery](delivery-details.md): ordering, and how much a crash repeats
-- [Checkpoints](checkpoint-details.md): where each source stores its position
-- [Templates](template-details.md): escaping, keys, and conditions as in SQL
-- [Lookups](lookup-details.md): requests, concurrency and failures
-- [HTTP](http-details.md): statuses, limits, forwarding and streamed bodies
+- [HTTP in detail](http-details.md): statuses, limits, forwarding and streamed bodies
 
 ## Plugins
 

@@ -274,7 +274,7 @@ it("relays an outbox with its key, topic and headers", async () => {
 
   await placeOrder();
   expect((await succeed(outboxCommand("--peek"))).lines).toEqual(['{"total":40}']);
-  await succeed(outboxCommand("events.jsonl"));
+  await succeed('mqb copy "$PG?table=outbox&outbox_order=id" file:events.jsonl');
   expect(JSON.parse(await shell.dir.read("events.jsonl"))).toMatchObject({ metadata: { order_id: "o-1" } });
 
   await postgres.run("DROP TABLE outbox");

@@ -6,9 +6,7 @@ import { expect, it } from "vitest";
 import { createShell, recipe, type Shell } from "./shell.ts";
 
 const editing = recipe("routes/steps/transform");
-const failures = recipe("reference/failure-details");
-const dlq = recipe("routes/steps/dlq");
-const steps = recipe("routes/steps/README");
+const failures = recipe("routes/failures");
 
 const A = { id: 1, price: 200, quantity: 2, country: "DE", items: [{ sku: "a" }, { sku: "b" }] };
 const B = { id: 2, price: 5, quantity: 1, country: "FR", items: [{ sku: "c" }] };
@@ -27,6 +25,24 @@ async function rowsOf({ dir }: Shell, name: string): Promise<unknown[]> {
   const lines = (await readFile(join(dir.path, name), "utf8")).trimEnd().split("\n");
   return lines.map((line) => JSON.parse(line));
 }
+
+/** The command that writes each file. The guide has the one for `renamed.jsonl`. */
+const COMMANDS: Readonly<Record<string, string>> = {
+  "names.csv": "mqb copy products.csv 'names.csv|edit?keep=name,id'",
+  "tagged.jsonl": "mqb copy products.csv 'tagged.jsonl|edit?set.source=shop&set.loaded_at=${gen:now}'",
+  "priced.jsonl": "mqb copy products.csv 'priced.jsonl|edit?compute.gross=price*1.5&compute.id=number(id)'",
+  "shared.jsonl":
+    "mqb copy customers.jsonl 'shared.jsonl|edit?hash=email&hash_key=${HASH_KEY}&mask=card&mask_keep_last=4'",
+  "flat.csv": "mqb copy 'customers.jsonl|flatten' flat.csv",
+  "items.jsonl": "mqb copy orders.jsonl 'items.jsonl|split?path=items'",
+  "names.jsonl": "mqb copy products.csv 'names.jsonl|transform?mapping.id=id&mapping.title=name'",
+  "totals.jsonl": "mqb copy orders.jsonl 'totals.jsonl|transform?expression={id: id, total: price * quantity}'",
+  "dated.jsonl": `mqb copy invoices.csv 'dated.jsonl|transform?expression=merge([%24root, {day: parseDate(day, "DD.MM.YYYY").format("YYYY-MM-DD")}])'`,
+  "large.jsonl": "mqb copy orders.jsonl large.jsonl --filter 'price > 100'",
+  "german.jsonl": `mqb copy orders.jsonl 'german.jsonl|filter?country == "DE"'`,
+  "unique.jsonl": "mqb copy 'orders.jsonl|deduplication?key=id' unique.jsonl",
+};
+const commandFor = (name: string): string => COMMANDS[name] ?? editing(name);
 
 const HMAC_OF_ABC = createHmac("sha256", "pepper").update("abc").digest("hex");
 
@@ -56,7 +72,7 @@ it.each<[string, unknown[]]>([
   ["unique.jsonl", [A, B]],
 ])("writes %s", async (name, rows) => {
   const shell = await shellWithFiles({ HASH_KEY: "pepper" });
-  await shell.succeed(editing(name));
+  await shell.succeed(commandFor(name));
   expect(await rowsOf(shell, name)).toEqual(rows);
 });
 
@@ -66,21 +82,23 @@ it.each([
 ])("writes %s", async (name, text) => {
   const shell = await shellWithFiles();
   await shell.dir.write("customers.jsonl", '{"id":1,"address":{"city":"Rome"}}\n');
-  await shell.succeed(editing(name));
+  await shell.succeed(commandFor(name));
   expect(await shell.dir.read(name)).toBe(text);
 });
 
+const postWith = (step: string) => () => `mqb copy orders.jsonl "$API/orders|${step}"`;
+
 it.each([
-  { page: dlq, text: "rejected.jsonl", statuses: [400], attempts: 1, kept: true },
-  { page: dlq, text: "failed.jsonl", statuses: [503, 503], attempts: 2, kept: true },
-  { page: failures, text: "max_attempts=5", statuses: [503], attempts: 2, kept: false },
-  { page: steps, text: "limiter", statuses: [], attempts: 1, kept: false },
-])("posts the orders with $text", async ({ page, text, statuses, attempts, kept }) => {
+  { command: postWith("dlq?endpoint=file:failed.jsonl"), statuses: [400], attempts: 1, kept: true },
+  { command: () => failures("failed.jsonl"), statuses: [503, 503], attempts: 2, kept: true },
+  { command: postWith("retry?max_attempts=5"), statuses: [503], attempts: 2, kept: false },
+  { command: postWith("limiter?messages_per_second=50"), statuses: [], attempts: 1, kept: false },
+])("posts the orders after the statuses $statuses", async ({ command, statuses, attempts, kept }) => {
   const isFirst = (request: { text: string }): boolean => JSON.parse(request.text).id === A.id;
   await using api = await httpStub((request) => ({ status: (isFirst(request) && statuses.shift()) || 200 }));
   const shell = await shellWithFiles({ API: api.url });
-  await shell.succeed(page(text));
+  await shell.succeed(command());
   expect(api.requests.filter(isFirst)).toHaveLength(attempts);
   expect(api.requests.filter((request) => !isFirst(request))).toHaveLength(2);
-  if (kept) expect(await rowsOf(shell, text)).toMatchObject([{ payload: JSON.stringify(A) }]);
+  if (kept) expect(await rowsOf(shell, "failed.jsonl")).toMatchObject([{ payload: JSON.stringify(A) }]);
 });

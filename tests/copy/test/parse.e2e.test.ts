@@ -17,7 +17,7 @@ function rowsOf({ dir }: Shell, name: string): unknown[] {
 it("filters an access log by a parsed field", async () => {
   const shell = await createShell();
   await shell.dir.write("access.log", request(200) + request(502));
-  await shell.succeed(parsing("--filter"));
+  await shell.succeed("mqb copy 'access.log|parse?format=combined' errors.jsonl --filter 'status >= 500'");
   expect(rowsOf(shell, "errors.jsonl")).toMatchObject([{ status: 502, time: "2026-01-31T12:55:36Z" }]);
 });
 
