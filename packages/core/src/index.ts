@@ -22,6 +22,7 @@ export { describeGuarantee, type InferredGuarantee } from "./config/guarantee.ts
 export type { Route, RouteRunOptions, StopOptions } from "./route/route.ts";
 export type {
   RecentError,
+  RouteAttention,
   RouteFailure,
   RouteLag,
   RouteResult,

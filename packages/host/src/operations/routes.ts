@@ -91,6 +91,10 @@ export const routeSchema = z.object({
     .describe("For a connected route with a step that stores rows, such as window"),
   waiting: waitingSchema.optional(),
   healthy: z.boolean(),
+  attention: z
+    .object({ reason: z.enum(["rejecting", "waiting", "source_missing"]), message: z.string() })
+    .optional()
+    .describe("Set while the route delivers nothing although it should, even if it is healthy"),
   error: z.string().optional(),
   failure: locationSchema
     .extend({ since_ms: z.number(), next_retry_at_ms: z.number().optional() })

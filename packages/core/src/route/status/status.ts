@@ -70,6 +70,13 @@ export interface RecentError extends FailureLocation {
   readonly count: number;
 }
 
+/** Why a route delivers nothing: its messages all fail, its target does not respond, or its source does not exist. */
+export interface RouteAttention {
+  readonly reason: "rejecting" | "waiting" | "source_missing";
+  /** One sentence for an operator. It never contains data or secrets. */
+  readonly message: string;
+}
+
 export interface RouteStatus {
   readonly name: string;
   readonly state: RouteState;
@@ -85,6 +92,8 @@ export interface RouteStatus {
    * has an unhealthy endpoint.
    */
   readonly healthy: boolean;
+  /** Set while the route delivers nothing although it should. It is independent of `healthy`, and a delivery clears it. */
+  readonly attention?: RouteAttention;
   /** Why the route is unhealthy; otherwise the cause of the latest nack or drop. */
   readonly error?: string;
   /** The code of that error, if it has one. Unlike the text, it never contains data or secrets. */
