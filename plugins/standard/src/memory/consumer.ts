@@ -94,9 +94,8 @@ export class MemoryConsumer implements Consumer, Waiter {
     return {
       healthy: !this.closed,
       target: this.topic.name,
-      pending: this.source.pending,
-      capacity: this.topic.capacity,
-      details: { mode: this.topic.mode },
+      pending: this.source.messages,
+      details: { mode: this.topic.mode, capacity_batches: this.topic.capacity },
     };
   }
 

@@ -1,6 +1,6 @@
 import type { MessageBatch } from "@mqb/sdk";
 import { Deque } from "../batch/deque.ts";
-import { type BatchSource, type Slot, takeFrom, type Waiter } from "./queue.ts";
+import { type BatchSource, countMessages, type Slot, takeFrom, type Waiter } from "./queue.ts";
 
 /** Number of batches that a subscriber takes at once, so that small ones can be merged. */
 const PREFETCH_BATCHES = 16;
@@ -44,6 +44,13 @@ export class EventLog {
     return this.entries.at(offset - this.base);
   }
 
+  /** Number of messages in the entries from this offset on. */
+  messagesFrom(offset: number): number {
+    let count = 0;
+    for (let at = Math.max(offset, this.base); at < this.next; at++) count += this.at(at)!.length;
+    return count;
+  }
+
   join(subscriber: Subscriber): void {
     this.subscribers.add(subscriber);
     this.trim();
@@ -82,8 +89,8 @@ export class Subscriber implements BatchSource {
     this.position = log.first;
   }
 
-  get pending(): number {
-    return this.buffered.length + this.log.next - this.position;
+  get messages(): number {
+    return countMessages(this.buffered) + this.log.messagesFrom(this.position);
   }
 
   /** Attaches to the log. Returns the number of batches missed while detached. */

@@ -53,8 +53,8 @@ export class MemoryPublisher implements Publisher {
   }
 
   status(): EndpointStatus {
-    const { name, pending, capacity, mode } = this.topic;
-    return { healthy: !this.closed, target: name, pending, capacity, details: { mode } };
+    const { name, messages, capacity, mode } = this.topic;
+    return { healthy: !this.closed, target: name, pending: messages, details: { mode, capacity_batches: capacity } };
   }
 
   private warnIfUnread(): void {

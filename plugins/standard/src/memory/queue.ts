@@ -29,8 +29,8 @@ export interface BatchSource {
   cancel(waiter: Waiter): void;
   /** Detaches the consumer. */
   detach(): void;
-  /** Number of batches available to this consumer. */
-  readonly pending: number;
+  /** Number of messages available to this consumer. */
+  readonly messages: number;
   /** Whether this consumer is the only recipient of its messages; false for a log. */
   readonly exclusive: boolean;
 }
@@ -68,6 +68,16 @@ export function sliceSlot(slot: Slot, length: number): Slot {
   return { batch: slot.batch.select(range(slot.from, slot.from + length)), from: 0, nackCount: slot.nackCount };
 }
 
+/** Counts on demand, because only the status needs the number. */
+export function countMessages(slots: Deque<Slot>): number {
+  let count = 0;
+  for (let index = 0; index < slots.length; index++) {
+    const { batch, from } = slots.at(index)!;
+    count += batch.length - from;
+  }
+  return count;
+}
+
 function fits(slot: Slot | undefined, remaining: number): slot is Slot {
   return (
     slot !== undefined &&
@@ -89,8 +99,13 @@ export class Queue implements BatchSource {
     this.onFreed = onFreed;
   }
 
+  /** Number of queued batches. */
   get pending(): number {
     return this.slots.length;
+  }
+
+  get messages(): number {
+    return countMessages(this.slots);
   }
 
   append(slot: Slot): void {

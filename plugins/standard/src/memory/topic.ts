@@ -48,6 +48,11 @@ export class Topic {
     return this.log ? this.log.size : this.queue.pending;
   }
 
+  /** The messages in those batches. */
+  get messages(): number {
+    return this.log ? this.log.messagesFrom(0) : this.queue.messages;
+  }
+
   get mode(): "queue" | "subscribers" {
     return this.log ? "subscribers" : "queue";
   }

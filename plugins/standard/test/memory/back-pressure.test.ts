@@ -38,7 +38,7 @@ it("uses the largest configured capacity", async () => {
   const bridge = new TestBridge();
   await bridge.consumer({ memory: { topic: "t", capacity: 3 } });
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 1 } });
-  expect(publisher.status?.().capacity).toBe(3);
+  expect(publisher.status?.().details?.["capacity_batches"]).toBe(3);
 });
 
 it("admits waiting senders when another endpoint raises the capacity", async () => {

@@ -69,15 +69,25 @@ it("isolates topics, including those of other bridges", async () => {
   }
 });
 
-it("reports queued batches and the capacity", async () => {
+it("reports the queued messages, and the capacity in batches", async () => {
   const bridge = new TestBridge();
   const publisher = await bridge.publisher({ memory: { topic: "t", capacity: 7 } });
   await publisher.send(messageBatch(500), NEVER);
   await publisher.send(messageBatch(1), NEVER);
-  const expected = { healthy: true, target: "t", pending: 2, capacity: 7, details: { mode: "queue" } };
+  const expected = { healthy: true, target: "t", pending: 501, details: { mode: "queue", capacity_batches: 7 } };
   expect(publisher.status?.()).toEqual(expected);
   const consumer = await bridge.consumer({ memory: { topic: "t" } });
   expect(consumer.status?.()).toEqual(expected);
+});
+
+it.each([false, true])("counts the rest of a partly read batch as pending; subscribe_mode: %s", async (subscribes) => {
+  const bridge = new TestBridge();
+  const consumer = await bridge.consumer({ memory: { topic: "t", subscribe_mode: subscribes } });
+  const publisher = await bridge.publisher({ memory: { topic: "t" } });
+  for (let i = 0; i < 20; i++) await publisher.send(messageBatch(128), NEVER);
+
+  await consumer.receive(100, NEVER);
+  expect(consumer.status?.().pending).toBe(20 * 128 - 100);
 });
 
 it("creates no timers or message objects when forwarding", async () => {

@@ -73,7 +73,7 @@ export class IpcConsumer implements Consumer {
   private async shutdown(): Promise<void> {
     await this.inner.close();
     await this.server.close();
-    const unsettled = this.receiveBuffer.length;
+    const unsettled = this.receiveBuffer.messages;
     if (unsettled === 0 || this.receiveBuffer.readers > 0) return;
     const { log } = this.context;
     log.warn(

@@ -14,9 +14,10 @@ export class ReceiveBuffer implements BatchSource {
   /** Always empty, because IPC is one-way. */
   readonly replies = new Replies();
   readers = 0;
+  /** Number of buffered messages. */
+  messages = 0;
   private slots = 1;
   private bytes = 0;
-  private messages = 0;
   private readonly queue = new Queue(() => {});
   private readonly listeners = new Set<() => void>();
 
@@ -31,15 +32,6 @@ export class ReceiveBuffer implements BatchSource {
 
   grow(capacity: number): void {
     this.slots = Math.max(this.slots, capacity);
-  }
-
-  get pending(): number {
-    return this.queue.pending;
-  }
-
-  /** Number of buffered messages. */
-  get length(): number {
-    return this.messages;
   }
 
   /** Whether reading should pause. */

@@ -104,7 +104,7 @@ describe("a consumer that does not read", () => {
     const publisher = await at.publisher();
     for (let i = 0; i < 6; i++) void publisher.send(batchOf([new Message(Buffer.alloc(100 * 1024))]), NEVER);
     await eventually(() => consumer.status?.().pending === 2, "two batches");
-    expect(consumer.status?.()).toMatchObject({ pending: 2, capacity: 2 });
+    expect(consumer.status?.()).toMatchObject({ pending: 2, details: { capacity_batches: 2 } });
     await settle(consumer, 6);
   });
 });
