@@ -45,7 +45,7 @@ export { isUnfinished } from "./route/open/ordering.ts";
 export { coreErrors } from "./errors/errors.ts";
 export { findReceivedError, isForRequester, receivedError } from "./errors/reply-error.ts";
 export { ERROR_REPLY_KEY, parseErrorReply } from "./message/error-reply.ts";
-export { markStep } from "./errors/step.ts";
+export { markOrigin, markStep } from "./errors/step.ts";
 export { describeValue, isMessage, jsonText, toMessage } from "./message/body.ts";
 export {
   avroSchemaOf,

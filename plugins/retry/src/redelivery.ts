@@ -35,7 +35,8 @@ export class Redelivery implements DueRows {
   async claim(max: number): Promise<Delivery | undefined> {
     const { store, context } = this;
     const { clock, session } = context;
-    if (context.closing() || !(await store.hasRows())) return undefined;
+    // A read that was pending when the route was paused still polls.
+    if (context.closing() || context.retries?.isPaused || !(await store.hasRows())) return undefined;
 
     const recounts = clock.monotonic() >= this.recountAt;
     if (recounts) this.recountAt = clock.monotonic() + RECOUNT_MS;

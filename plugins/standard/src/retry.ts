@@ -132,7 +132,7 @@ class Attempts {
   }
 
   async finish(signal: AbortSignal): Promise<readonly Outcome[]> {
-    const { settings, clock, closing } = this.setup;
+    const { settings, clock, closing, retries } = this.setup;
     const { initial_interval_ms: initialMs, max_interval_ms: maxMs, multiplier, jitter } = settings;
     const backoff = new Backoff({ initialMs, maxMs, multiplier, jitter });
 
@@ -145,6 +145,7 @@ class Attempts {
       for (const message of this.pending) this.report(message);
       const delayMs = this.pending.reduce((ms, { error }) => Math.max(ms, requestedDelay(error)), backoffMs);
       if (!(await sleep(clock, Math.min(MAX_TIMER_MS, delayMs), signal, closing))) break;
+      if (retries?.isPaused && !(await retries.untilResumed(signal, closing))) break;
       await this.resend(signal);
     }
 

@@ -163,6 +163,10 @@ export interface EndpointStatus {
   readonly waiting?: Waiting;
   /** Why the endpoint is unhealthy. */
   readonly error?: string;
+  /** The config path of the middleware that is unhealthy, if the endpoint below it is not. */
+  readonly middleware?: string;
+  /** Set by an open source while it waits for its file or topic to be created. The route then needs attention. */
+  readonly isMissing?: boolean;
   /** Further values for operators. They must be serializable as JSON. */
   readonly details?: Readonly<Record<string, unknown>>;
 }

@@ -124,6 +124,10 @@ export interface Retries {
   track(step: RouteStep, record: string, ticket?: Ticket): FailingMessage;
   /** Reports that messages have passed a step, which shows that the step itself works. */
   succeeded(step: RouteStep): void;
+  /** While the route is paused, no retry may start. */
+  readonly isPaused: boolean;
+  /** Waits for the end of a pause. Returns `false` if the route stops or a signal aborts first. */
+  untilResumed(...signals: (AbortSignal | undefined)[]): Promise<boolean>;
 }
 
 /** The requests that a route is working on: the received messages whose senders wait for a reply. */

@@ -18,6 +18,7 @@ import type { FieldChecks } from "../contract/field-checks.ts";
 import type { Session } from "../contract/session.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { codeOf, describeError } from "../errors/mqb-error.ts";
+import { markOrigin } from "../errors/step.ts";
 import type { MessageBatch } from "../message/batch.ts";
 import { idleTimer } from "../util/async.ts";
 import { HANDLER, progressAt } from "./failure/passed-steps.ts";
@@ -80,8 +81,6 @@ export class Connection {
   private readonly lifetime = new AbortController();
   /** Aborted when the grace period of a stop has expired. */
   private readonly aborting = new AbortController();
-  /** The path of each middleware that could not be opened, by its error. */
-  private readonly failedMiddlewares = new Map<unknown, string>();
   /** The step whose endpoint is opening, or was opened last. */
   private opening: RouteStep = "input";
   /** Set by `close`. */
@@ -121,10 +120,16 @@ export class Connection {
 
   report(): ConnectionReport {
     const { inFlight, progress, watchdog } = this.pump?.context ?? {};
+    let output = statusOf(this.publisher);
+    if (output?.healthy === false && watchdog?.isFailureStale) {
+      const { error: _, ...others } = output;
+      output = { ...others, healthy: true };
+    }
+
     return {
       inFlight: { batches: inFlight?.batches ?? 0, bytes: inFlight?.bytes ?? 0 },
       input: statusOf(this.consumer),
-      output: statusOf(this.publisher),
+      output,
       overdue: watchdog?.overdue,
       nackError: progress?.lastError,
     };
@@ -151,10 +156,7 @@ export class Connection {
       this.consumer = await openConsumer(plan.input, inputScope, this.injector);
       this.policy = this.policyFor(this.consumer);
     } catch (error) {
-      const step = this.opening;
-      const middleware = this.failedMiddlewares.get(error);
-      const location = middleware === undefined ? { step } : { step, middleware };
-      if (codeOf(error) !== coreErrors.STOPPED.code) health.openFailed(error, location);
+      if (codeOf(error) !== coreErrors.STOPPED.code) health.openFailed(error, { step: this.opening });
       throw error;
     } finally {
       cancelTimeout();
@@ -171,6 +173,11 @@ export class Connection {
 
     this.reachedEnd &&= !isFailure(end);
     return end;
+  }
+
+  /** Wakes the batches whose retries a pause has held. */
+  resume(): void {
+    for (const batch of this.assignments.current.batches) batch.wake();
   }
 
   /** Cancels opening, or stops reading and lets the batches in flight finish. See `Pump.windDown`. */
@@ -255,9 +262,6 @@ export class Connection {
       guarded: new GuardedKeys(bridge.log),
       fieldChecks: { columns: settings.requireColumns, atStart: new Set(), atEnd: settings.fieldChecks },
       isOpening: () => !this.pump,
-      onMiddlewareFailed: (error, path) => {
-        if (!this.pump) this.failedMiddlewares.set(error, path);
-      },
 
       acks: {
         deferredAcks: defersAcks ? new AckGate(clock, { listener: source.listener, draining, isBrief }) : undefined,
@@ -282,10 +286,15 @@ export class Connection {
   private startOpenTimeout(timeoutMs: number, lastError: unknown, onStandby: (reason: string) => void): () => void {
     const { plan, clock } = this.settings;
     const fullMs = Math.max(timeoutMs, plan.options.startupTimeoutMs);
+    // Skip an earlier timeout, or the text would grow with each attempt.
+    const cause = codeOf(lastError) === coreErrors.START_TIMEOUT.code ? (lastError as Error).cause : lastError;
 
     const expire = (): void => {
       const params = { ms: Math.round(fullMs), waitingFor: ENDPOINT_OF_STEP[this.opening] };
-      this.lifetime.abort(coreErrors.START_TIMEOUT(params, lastError === undefined ? {} : { cause: lastError }));
+      const error = coreErrors.START_TIMEOUT(params, cause === undefined ? {} : { cause });
+      // The cause may have come from a middleware that this attempt has not reached.
+      markOrigin(error, "");
+      this.lifetime.abort(error);
     };
     let cancel = idleTimer(clock, Math.max(1, timeoutMs), expire);
 

@@ -115,7 +115,7 @@ export class Pump {
   }
 
   private createContext(connection: ConnectionContext): FlowContext {
-    const { assignments, capacityChanged, clock, health, log, plan, policy } = connection;
+    const { assignments, attempts, capacityChanged, clock, health, log, plan, policy } = connection;
     const { timers } = this;
 
     const inFlight = new InFlight({ options: plan.options, policy, clock, capacityChanged });
@@ -132,7 +132,7 @@ export class Pump {
       phase,
       inFlight,
       progress: new ProgressTracker(policy.commitsInOrder),
-      watchdog: new Watchdog({ plan, log, timers, inFlight }),
+      watchdog: new Watchdog({ plan, log, clock, timers, inFlight, attempts }),
       yielder: new Yielder(),
     };
   }

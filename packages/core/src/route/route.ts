@@ -28,6 +28,7 @@ import type { Injection } from "./source/injector.ts";
 import { FinishedWork } from "./state/finished-work.ts";
 import type { ConnectionEnd } from "./state/phase.ts";
 import { Accounting, Drops } from "./status/accounting.ts";
+import { AttentionMonitor } from "./status/attention.ts";
 import { HealthMonitor } from "./status/health.ts";
 import { BacklogPoller, LagTracker } from "./status/lag.ts";
 import { buildStatus, type ConnectionReport } from "./status/report.ts";
@@ -258,7 +259,7 @@ export class RouteRun {
     return this.isPaused;
   }
 
-  /** Stops reading until `resume`. The endpoints stay open, and a read that is already pending still completes. */
+  /** Stops reading and retrying until `resume`. The endpoints stay open, and a read that is already pending still completes. */
   pause(): void {
     this.isPaused = true;
     this.settings.lag.setReading(false);
@@ -268,6 +269,7 @@ export class RouteRun {
     this.isPaused = false;
     this.settings.lag.setReading(this.current === "running");
     this.settings.capacityChanged.wake();
+    this.connection?.resume();
   }
 
   /**
@@ -316,10 +318,10 @@ export class RouteRun {
 
   status(): RouteStatus {
     const { plan, state, paused, hasEnded, startedAt, reconnects, lastError, accounting, drops } = this;
-    const { attempts, health, lag } = this.settings;
+    const { attempts, attention, health, lag } = this.settings;
     const route = { plan, state, paused, hasEnded, startedAt, reconnects, lastError, accounting, drops };
     const sources = { attempts, health, lag, connection: this.connection?.report(), backlog: this.backlog.latest };
-    return buildStatus({ ...route, ...sources, closed: this.closed }, this.bridge.redact ?? maskSecrets);
+    return buildStatus({ ...route, ...sources, attention, closed: this.closed }, this.bridge.redact ?? maskSecrets);
   }
 
   /** Creates what the connections of this route share. */
@@ -338,6 +340,7 @@ export class RouteRun {
       advice: this.advice,
       stopping,
       policy: () => this.policy,
+      isPaused: () => this.isPaused,
       onUnhealthy: (step, error) => health.failures.record(error, { step }),
     });
 
@@ -351,6 +354,7 @@ export class RouteRun {
       accounting,
       attempts,
       health,
+      attention: new AttentionMonitor(clock, accounting, attempts),
       lag: new LagTracker(clock, redelivers),
       finishedWork: redelivers ? new FinishedWork(clock, plan.options.maxInFlightBytes) : undefined,
       sessions: new Map(run.inputSession && [["input", run.inputSession]]),

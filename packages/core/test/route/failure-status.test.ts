@@ -60,6 +60,61 @@ describe("the failure of a route", () => {
     await h.clock.run(h.route.stop());
   });
 
+  it.each([
+    ["source", undefined],
+    ["outer", "input.middlewares[0].outer"],
+    ["inner", "input.middlewares[1].inner"],
+  ])("blames a failed read of the %s layer on that layer", async (failing, path) => {
+    const layer = (name: string) =>
+      middleware({
+        input: (inner) => ({
+          receive: (max, signal) => (name === failing ? Promise.reject(lost("reset")) : inner.receive(max, signal)),
+          close: () => inner.close(),
+        }),
+      });
+    const h = harness({
+      consumer: () => new FakeConsumer([lost("reset")]),
+      middlewares: { outer: layer("outer"), inner: layer("inner") },
+      route: { ...route, input: { source: {}, middlewares: [{ outer: {} }, { inner: {} }] } },
+    });
+    await h.route.start();
+    await h.clock.advance(10);
+
+    const { failure, recentErrors } = h.route.status();
+    expect([failure?.step, failure?.middleware, recentErrors?.[0]?.middleware]).toEqual(["input", path, path]);
+    await h.clock.run(h.route.stop());
+  });
+
+  it("has one timeout and its cause, however often the timeout repeats", async () => {
+    let opens = 0;
+    const h = harness({
+      publisher: () => (opens++ === 0 ? Promise.reject(lost("refused")) : new Promise<never>(() => {})),
+      route: { ...route, startup_timeout_ms: 1000 },
+      run: { unreachable: "keep" },
+    });
+    await h.clock.run(h.route.start());
+    await h.clock.advance(60_000);
+
+    expect(opens).toBeGreaterThan(4);
+    expect(h.route.status().error).toMatch(/^the target was not connected within \d+ ms: refused$/);
+    await h.clock.run(h.route.stop());
+  });
+
+  it("is no running state while the target refuses connections", async () => {
+    let isDown = true;
+    const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
+    const publisher = new FakePublisher(() => (isDown ? Promise.reject(refused) : undefined));
+    const h = harness({ consumer: new FakeConsumer([["a"]]), publisher });
+    await h.route.start();
+    await h.clock.advance(1000);
+    expect(h.route.status()).toMatchObject({ state: "reconnecting", healthy: false });
+
+    isDown = false;
+    await h.clock.advance(10_000);
+    expect(h.route.status()).toMatchObject({ state: "running", healthy: true });
+    await h.clock.run(h.route.stop());
+  });
+
   it("names a middleware that cannot be opened", async () => {
     const h = harness({
       middlewares: { store: middleware({ output: () => Promise.reject(lost("refused")) }) },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { MqbError } from "../../src/plugin.ts";
+import { Message, MqbError, sleep } from "../../src/plugin.ts";
 import { FakeConsumer } from "../fakes/consumer.ts";
 import { deferred } from "../fakes/deferred.ts";
-import { harness } from "../fakes/harness.ts";
+import { type Harness, harness } from "../fakes/harness.ts";
 import { FakePublisher } from "../fakes/publisher.ts";
 
 const denied = new MqbError("X", "connection", "permission denied");
@@ -54,6 +54,39 @@ describe("route health", () => {
     expect(h.route.status()).toMatchObject({ state: "running", healthy: false, error: "connection reset" });
     await h.clock.advance(1000);
     expect(h.route.status().healthy).toBe(true);
+    await h.clock.run(h.route.stop());
+  });
+
+  it.each([10_000, 30_000, 50_000])("is bad after a minute of sends that time out after %i ms", async (timeoutMs) => {
+    const publisher = new FakePublisher(async (_batch, _call, signal) => {
+      await sleep(h.clock, timeoutMs, signal);
+      throw new Error("timed out");
+    });
+    const h: Harness<FakeConsumer, FakePublisher> = harness({ consumer: new FakeConsumer([["a"]]), publisher });
+    await h.route.start();
+    await h.clock.advance(61_000);
+    expect(h.route.status()).toMatchObject({ healthy: false, attention: { reason: "waiting" } });
+    await h.clock.run(h.route.stop());
+  });
+
+  it.each([
+    ["a test message at once", true, 0],
+    ["another message after five minutes", false, 300_000],
+  ])("ignores a sink that remembers the failure of %s", async (_, isInjected, ms) => {
+    const busy = new MqbError("X", "retryable", "503");
+    const publisher = Object.assign(new FakePublisher(() => Promise.reject(busy)), {
+      status: () => ({ healthy: publisher.sent.length === 0, target: "t", error: "503" }),
+    }) as FakePublisher;
+    const consumer = new FakeConsumer(isInjected ? [] : [["a"]]);
+    const h = harness({ consumer, publisher, route: { max_attempts: 1 }, run: { interactive: true } });
+    await h.route.start();
+    if (isInjected) await h.clock.run(h.route.inject(new Message("a")));
+    await h.clock.advance(1);
+    expect(h.route.status().healthy).toBe(isInjected);
+
+    await h.clock.advance(ms);
+    expect(h.route.status()).toMatchObject({ healthy: true, output: { healthy: true } });
+    expect(h.route.status().attention).toBeUndefined();
     await h.clock.run(h.route.stop());
   });
 

@@ -111,8 +111,11 @@ export function stageConsumer(inner: Consumer, stage: Stage, context: OpenContex
     if (backoffMs === undefined) return deliver(staged, batch.next());
 
     if (backoffMs > 0) await sleep(context.clock, backoffMs, signal, runner.closed, owned?.released);
+    const { retries } = context;
+    const mayRetry = !retries?.isPaused || (await retries.untilResumed(signal, runner.closed, owned?.released));
     if (signal.aborted || runner.closed.aborted) return EMPTY_DELIVERY;
     if (owned?.released.aborted) return deliver(staged, batch.requeueRest());
+    if (!mayRetry) return EMPTY_DELIVERY;
 
     const attempt = batch.retry((failed) => runner.process(failed, max));
     return after(attempt, () => (runner.closed.aborted ? EMPTY_DELIVERY : undefined));

@@ -10,7 +10,7 @@ import {
   type OpenContext,
   SOURCE_PART,
 } from "@mqb/core/plugin";
-import { markStep } from "@mqb/core/unstable";
+import { markOrigin, markStep } from "@mqb/core/unstable";
 import { isPromise } from "../async.ts";
 import { CHANGE_METADATA, locateChange } from "../tables/changes/change-event.ts";
 import { withPositions } from "./positions.ts";
@@ -55,7 +55,10 @@ export class StageRunner {
     const { context } = this;
     const finish = (value: Awaited<typeof result>): StageResult => {
       const staged = toStageResult(batch, value, context);
-      if (context.stepName) for (const { error } of staged.rejected ?? []) markStep(error, context.stepName);
+      for (const { error } of staged.rejected ?? []) {
+        markOrigin(error, context.path);
+        if (context.stepName) markStep(error, context.stepName);
+      }
       return withEventLocations(withPositions(staged, batch, context.path), batch, context);
     };
     return isPromise(result) ? result.then(finish) : finish(result);
@@ -64,10 +67,18 @@ export class StageRunner {
   /** Calls `work` with a signal that aborts with `signal` and on close. */
   call<T>(max: number, signal: AbortSignal | undefined, work: (call: StageCall) => MaybePromise<T>): MaybePromise<T> {
     const call = new Call(max, this.closing.signal, signal);
+    const rethrow = (error: unknown): never => {
+      // The reason of an abort can be the error of another component.
+      if (error !== signal?.reason) markOrigin(error, this.context.path);
+      throw error;
+    };
+
     let result: MaybePromise<T> | undefined;
     try {
       result = work(call);
-      return isPromise(result) ? result.finally(() => call.release()) : result;
+      return isPromise(result) ? result.catch(rethrow).finally(() => call.release()) : result;
+    } catch (error) {
+      return rethrow(error);
     } finally {
       if (!isPromise(result)) call.release();
     }
@@ -76,8 +87,14 @@ export class StageRunner {
   /** Returns the `status` member of the consumer or publisher, if it has one. */
   statusMember(): Pick<Endpoint, "status"> {
     const { stage, inner } = this;
-    if (stage.status) return { status: () => stage.status!(inner.status?.() ?? UNKNOWN_STATUS) };
-    return inner.status ? { status: () => inner.status!() } : {};
+    if (!stage.status) return inner.status ? { status: () => inner.status!() } : {};
+
+    const status = (): EndpointStatus => {
+      const below = inner.status?.() ?? UNKNOWN_STATUS;
+      const own = stage.status!(below);
+      return below.healthy && !own.healthy ? { ...own, middleware: this.context.path } : own;
+    };
+    return { status };
   }
 
   /** Closes the stage and the endpoint, even if a step fails. `first` runs while both are still open. */

@@ -224,6 +224,7 @@ export class KafkaConsumer implements Consumer, FetchHost {
     return {
       healthy: error === undefined && !this.closed,
       target: topics.join(","),
+      ...(this.subscription.topics.length === 0 && { isMissing: true }),
       ...(hasJoined ? { pending: this.assigned.lag } : {}),
       ...(isError(error) ? { error: error.message } : {}),
       details: {

@@ -1,4 +1,5 @@
 import type { Clock } from "../../util/clock.ts";
+import { sleep } from "../../contract/abort.ts";
 import type { DeliveryPolicy } from "../../contract/delivery-policy.ts";
 import type { FailingMessage, FailureCircumstances, Retries, RouteStep, Verdict } from "../../contract/failures.ts";
 import type { Logger } from "../../contract/log.ts";
@@ -20,6 +21,7 @@ import {
 import { POSTPONE } from "./interpret.ts";
 
 const UNHEALTHY_FAILURES = 3;
+const PAUSE_POLL_MS = 250;
 /** The least time between two warnings, even for a new cause, because each message can fail with its own error. */
 const MIN_WARNING_INTERVAL_MS = 5000;
 
@@ -67,6 +69,7 @@ export interface AttemptsSettings {
   readonly advice: Advice;
   /** Returns the policy of the current connection. */
   readonly policy: () => DeliveryPolicy;
+  readonly isPaused: () => boolean;
   /** Aborts when the route is told to stop. */
   readonly stopping: AbortSignal;
   /** Called with each failure of the oldest failing message, once that makes the route unhealthy. */
@@ -87,9 +90,9 @@ export class Attempts implements Retries {
   retries = 0;
   /** The monotonic time until which an overloaded server has asked for no further requests. */
   pausedUntil = Number.NEGATIVE_INFINITY;
+  readonly successes = { input: 0, handler: 0, output: 0 };
   private readonly settings: AttemptsSettings;
   private readonly held = new Set<Tracked>();
-  private readonly successes = { input: 0, handler: 0, output: 0 };
   private readonly streaks = new Map<RouteStep, Streak>();
   private hasWarnedOfStop = false;
 
@@ -99,6 +102,21 @@ export class Attempts implements Retries {
 
   get isRetrying(): boolean {
     return this.held.size > 0;
+  }
+
+  get isPaused(): boolean {
+    return this.settings.isPaused();
+  }
+
+  /** Whether a pause holds back a retry. The messages behind it then wait too, or they would overtake it. */
+  get isSuspended(): boolean {
+    return this.isRetrying && this.isPaused;
+  }
+
+  async untilResumed(...signals: (AbortSignal | undefined)[]): Promise<boolean> {
+    const { clock, stopping } = this.settings;
+    while (this.isPaused) if (!(await sleep(clock, PAUSE_POLL_MS, stopping, ...signals))) return false;
+    return true;
   }
 
   /** Whether a message is held, or a step has had no success since it let one go. */

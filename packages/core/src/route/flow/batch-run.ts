@@ -108,7 +108,7 @@ export class BatchRun {
       if (!handler && turn.pending) await turn.pending;
 
       const sendsWhole = !handler && !earlierWork && pacer.sliceSize >= batch.length && this.mayWrite;
-      if (sendsWhole && tasks.maySendWhole) {
+      if (sendsWhole && tasks.maySendWhole && !this.isSuspended) {
         const outcomes = await this.send(batch);
         if (!outcomes || outcomes.every(isSuccess)) return this.countSuccesses(outcomes);
 
@@ -215,6 +215,10 @@ export class BatchRun {
     return this.assignment.isActive && this.tasks.haltAt === Number.POSITIVE_INFINITY;
   }
 
+  private get isSuspended(): boolean {
+    return this.context.attempts.isSuspended && this.mayRetry;
+  }
+
   /** Whether results must wait: for the batch's turn, or for its other results if a component needs whole batches. */
   private get defersWrites(): boolean {
     const isIncomplete = this.runningGroups > 0 && this.context.policy.keepsBatches && this.assignment.isActive;
@@ -233,7 +237,7 @@ export class BatchRun {
   /** Whether a message may start its next step, apart from the order of messages. */
   private isDue(task: Task, now: number): boolean {
     const isDue = task.index < this.tasks.haltAt && task.dueAt <= now && (!task.failure || this.mayRetry);
-    return isDue && !this.tasks.ticketAt(task.index)?.isBehind;
+    return isDue && !this.isSuspended && !this.tasks.ticketAt(task.index)?.isBehind;
   }
 
   private mayCall(task: Task, now: number): boolean {

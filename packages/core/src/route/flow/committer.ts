@@ -109,7 +109,7 @@ export class Committer {
 
   /** Waits until the delivery is durable and next in order, and commits it unless that has become unsafe. Never rejects. */
   private async commitWhenReady(pending: PendingCommit, stored: Stored | undefined, waitsForEarlier: boolean) {
-    const { health, inFlight, phase } = this.context;
+    const { attention, health, inFlight, phase } = this.context;
     const isStored = !stored || (await this.untilStored(pending, stored));
 
     const queued = waitsForEarlier ? this.order.enter(pending.sequence) : undefined;
@@ -129,6 +129,7 @@ export class Committer {
     this.order.leave(pending.sequence);
     inFlight.remove(pending.messages, pending.bytes);
     health.batchSettled();
+    attention.update();
     phase.finishIfSettled();
   }
 

@@ -20,6 +20,7 @@ import type { Phase } from "../state/phase.ts";
 import type { ProgressTracker } from "../state/progress.ts";
 import type { Watchdog } from "../state/watchdog.ts";
 import type { Accounting } from "../status/accounting.ts";
+import type { AttentionMonitor } from "../status/attention.ts";
 import type { HealthMonitor } from "../status/health.ts";
 import type { LagTracker } from "../status/lag.ts";
 
@@ -33,6 +34,7 @@ export interface RouteContext {
   /** Absent if the source does not redeliver. */
   readonly finishedWork: FinishedWork | undefined;
   readonly health: HealthMonitor;
+  readonly attention: AttentionMonitor;
   readonly lag: LagTracker;
   /** Aborts when the route is told to stop. */
   readonly stopping: AbortSignal;

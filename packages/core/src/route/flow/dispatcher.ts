@@ -32,7 +32,7 @@ export class Dispatcher {
    * @param allowed How many more messages the route's `limit` allows.
    */
   dispatch(receipt: Receipt, allowed: number): void {
-    const { accounting, gate, inFlight, onBatch, phase, plan } = this.context;
+    const { accounting, attention, gate, inFlight, onBatch, phase, plan } = this.context;
     const { batch } = receipt.delivery;
 
     inFlight.add(receipt);
@@ -46,6 +46,7 @@ export class Dispatcher {
       return;
     }
 
+    attention.passed += batch.length;
     onBatch(batch);
     this.process(receipt, allowed).catch((error: unknown) => phase.end(connectionEndOf(error)));
   }

@@ -3,6 +3,7 @@ import type { Publisher } from "../../contract/endpoint.ts";
 import { coreErrors } from "../../errors/errors.ts";
 import type { MessageBatch } from "../../message/batch.ts";
 import { interpretSend, isSuccess, type SendOutcome } from "../failure/interpret.ts";
+import { isUnfinished } from "../open/ordering.ts";
 import type { FlowContext } from "./context.ts";
 
 /**
@@ -29,7 +30,8 @@ export class Output {
    * @throws If an entry of the sink's result is not an outcome.
    */
   async send(batch: MessageBatch, signal: AbortSignal): Promise<readonly SendOutcome[] | undefined> {
-    const { plan, phase, inFlight } = this.context;
+    const { plan, phase, inFlight, injector, watchdog } = this.context;
+    const startedAt = watchdog.sendStarted();
     const recordTiming = this.startTiming();
     let outcomes: readonly Outcome[] | undefined;
     let hasRejected = false;
@@ -47,6 +49,9 @@ export class Output {
       hasRejected = true;
     }
     inFlight.sends -= 1;
+
+    if (!outcomes?.every(isUndelivered)) watchdog.sendSucceeded();
+    else watchdog.sendFailed(startedAt, outcomes.every(isUnfinished), injector?.isInjected(batch) === true);
 
     recordTiming(batch, outcomes);
     return outcomes ? interpretSend(outcomes, hasRejected) : undefined;
@@ -74,4 +79,8 @@ export class Output {
       pacer.measured("output", succeeded, slowMs);
     };
   }
+}
+
+function isUndelivered({ type }: Outcome): boolean {
+  return type === "failed" || type === "dead_lettered";
 }

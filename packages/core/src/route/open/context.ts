@@ -32,7 +32,6 @@ export function ownContext(component: Component, side: Side, scope: OpenScope): 
     reentries: _reentries,
     guarded: _guarded,
     requests: _requests,
-    onMiddlewareFailed: _onFailed,
     ...visible
   } = scope;
   const name = isEndpoint(component) ? component.type : component.name;

@@ -15,6 +15,7 @@ import type { Consumer, Publisher } from "../../contract/endpoint.ts";
 import { silentLogger } from "../../contract/log.ts";
 import type { MaybePromise } from "../../contract/maybe-promise.ts";
 import { coreErrors } from "../../errors/errors.ts";
+import { markOrigin } from "../../errors/step.ts";
 import { countingConsumer } from "../source/counting-consumer.ts";
 import { withUnsettledLetters } from "../source/unsettled-letters.ts";
 import type { Injector } from "../source/injector.ts";
@@ -119,11 +120,11 @@ async function withInputMiddlewares(
     describe = hasOwnDescription ? layer.describe?.bind(layer) : describeAfter(middleware, describe, context);
 
     // Metadata that comes out of a payload is the sender's too, but the provenance layer below could not see it.
-    if (definition.restoresMetadata) return guard(withProvenance(guard(layer), resolved, scope));
-    return guard(layer);
+    const guarded = guard(layer, context.path);
+    return definition.restoresMetadata ? guard(withProvenance(guarded, resolved, scope), context.path) : guarded;
   };
 
-  const counted = guard(countingConsumer(source.consumer, scope.accounting));
+  const counted = guard(countingConsumer(source.consumer, scope.accounting), "");
   const consumer = await openMiddlewares(counted, resolved, scope, openLayer);
   return { consumer, describe };
 }
@@ -316,7 +317,7 @@ async function openMiddlewares<Layer extends Closable, Capabilities>(
       };
       outermost = await openUnlessAborted(scope, () => openLayer(middleware, inner, context));
     } catch (error) {
-      scope.onMiddlewareFailed?.(error, formatPath(middleware.path));
+      markOrigin(error, formatPath(middleware.path));
       await closeEndpoint(inner, side === "input" ? "source" : "target", scope);
       throw error;
     }

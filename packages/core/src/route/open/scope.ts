@@ -85,6 +85,4 @@ export interface OpenScope
   readonly reentries?: Map<string, Reentry> | undefined;
   /** Whether the route is still opening its endpoints. Absent outside a route. */
   readonly isOpening?: () => boolean;
-  /** Called with the path of a middleware that could not be opened. */
-  readonly onMiddlewareFailed?: (error: unknown, path: string) => void;
 }

@@ -358,6 +358,7 @@ const LOGGED_PER_CODE = 10;
 /** Counts and logs failed messages. Logging is capped per error code, so that one cause cannot hide the others. */
 export class Drops {
   lastCause: string | undefined;
+  lastError: unknown;
   /** The remedy for the first drop that the configuration does not ask for. */
   hint: string | undefined;
   /** The number of messages that were saved in the letter file. */
@@ -384,6 +385,7 @@ export class Drops {
     if (saved) this.saved += count;
     entry.tolerated &&= tolerated;
     this.lastCause = cause;
+    this.lastError = error;
     if (!log || entry.times >= LOGGED_PER_CODE) return;
     entry.times += 1;
 

@@ -1,5 +1,6 @@
 import type { Clock } from "../../util/clock.ts";
 import { describeError } from "../../errors/mqb-error.ts";
+import { originOf } from "../../errors/step.ts";
 import { cameFromHandler } from "../handler/caller.ts";
 import type { Accounting } from "./accounting.ts";
 import type { FailureLocation, RecentError, RouteFailure, RouteStatus } from "./status.ts";
@@ -11,7 +12,7 @@ const MAX_PROBATION_MS = 5000;
  * A delivery failure that does not recur for this long is cleared. Otherwise a listener that a load balancer removed for
  * being unhealthy would never receive the message that proves its recovery.
  */
-const EXPIRY_MS = 300_000;
+export const EXPIRY_MS = 300_000;
 const MAX_CONSECUTIVE_DROPS = 10;
 
 interface Failure {
@@ -59,8 +60,10 @@ export class HealthMonitor {
     const now = this.clock.monotonic();
     const { deliveryFailure: delivery } = this;
     if (delivery && now - delivery.since < EXPIRY_MS) return delivery.error;
-    if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS)
-      return `the last ${this.consecutiveDrops} messages have failed: ${this.accounting.drops?.lastCause ?? "see the log"}`;
+    if (this.consecutiveDrops >= MAX_CONSECUTIVE_DROPS && now - this.lastDropAt < EXPIRY_MS) {
+      const { lastCause = "see the log", lastError: cause } = this.accounting.drops ?? {};
+      return new Error(`the last ${this.consecutiveDrops} messages have failed: ${lastCause}`, { cause });
+    }
     return undefined;
   }
 
@@ -101,9 +104,9 @@ export class HealthMonitor {
    * endpoint, is recorded now.
    * @param error Why the route is unhealthy, if it is.
    */
-  report(error: unknown, step: FailureLocation["step"]): Pick<RouteStatus, "failure" | "recentErrors"> {
+  report(error: unknown, location: FailureLocation): Pick<RouteStatus, "failure" | "recentErrors"> {
     const { failures } = this;
-    if (error !== undefined && !failures.current) failures.record(error, step ? { step } : {});
+    if (error !== undefined && !failures.current) failures.record(error, location);
     if (error === undefined && this.isConnected) failures.recovered();
     const { current, recent } = failures;
     return {
@@ -163,8 +166,10 @@ class FailureLog {
   }
 
   /** Records an error. If several layers report the same one, it counts once, at the first location. */
-  record(cause: unknown, location: FailureLocation): void {
+  record(cause: unknown, side: FailureLocation): void {
     if (this.since !== undefined && cause === this.lastError) return;
+    const middleware = originOf(cause);
+    const location = middleware ? { ...side, middleware } : side;
     const now = this.clock.now();
     const since = (this.since ??= now);
     const text = describeError(cause);

@@ -2,9 +2,11 @@ import type { RoutePlan } from "../../config/check-route.ts";
 import { describeGuarantee } from "../../config/guarantee.ts";
 import type { SourceBacklog } from "../../contract/backlog.ts";
 import type { EndpointStatus } from "../../contract/endpoint.ts";
-import { codeOf, describeError } from "../../errors/mqb-error.ts";
+import { classify } from "../../errors/classify.ts";
+import { codeOf, describeError, outageOf } from "../../errors/mqb-error.ts";
 import type { Attempts } from "../failure/attempts.ts";
 import type { Accounting, Drops } from "./accounting.ts";
+import type { AttentionMonitor } from "./attention.ts";
 import type { HealthMonitor } from "./health.ts";
 import type { LagTracker } from "./lag.ts";
 import {
@@ -44,6 +46,7 @@ export interface StatusSources {
   readonly drops: Drops;
   readonly attempts: Pick<Attempts, "problem" | "retries" | "waiting">;
   readonly health: HealthMonitor;
+  readonly attention: AttentionMonitor;
   readonly lag: LagTracker;
 }
 
@@ -54,7 +57,6 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   const { plan, connection, lag } = route;
   const status: Mutable<RouteStatus> = {
     name: plan.name,
-    state: route.state,
     role: roleOf(route),
     ...healthOf(route),
     guarantee: plan.guarantee.level,
@@ -75,10 +77,13 @@ export function buildStatus(route: StatusSources, redact: (text: string) => stri
   if (connection?.input) status.input = connection.input;
   if (connection?.output) status.output = connection.output;
 
+  const attention = route.attention.report(status, route.closed !== undefined, isUnresponsive(route));
+  if (attention) status.attention = attention;
+
   return redactStatus(status, redact);
 }
 
-type HealthReport = Pick<RouteStatus, "healthy" | "error" | "errorCode" | "failure" | "recentErrors">;
+type HealthReport = Pick<RouteStatus, "state" | "healthy" | "error" | "errorCode" | "failure" | "recentErrors">;
 
 /** Reports the most important error. A healthy route still shows the cause of its latest nack or drop. */
 function healthOf(route: StatusSources): HealthReport {
@@ -91,9 +96,13 @@ function healthOf(route: StatusSources): HealthReport {
   const error = lastError ?? problem ?? connection?.nackError ?? unhealthyEndpoint?.error ?? route.drops.lastCause;
   const failure = hasProblem || lastError !== undefined ? error : undefined;
 
+  // A target that connects for each request, like an HTTP server, stays open while it refuses connections.
+  const isRefused = (retried ?? unhealthyEndpoint) !== undefined && outageOf(failure) === "unreachable";
+
   const report: Mutable<HealthReport> = {
+    state: route.state === "running" && isRefused ? "reconnecting" : route.state,
     healthy: HEALTHY_STATES.includes(route.state) && !hasProblem,
-    ...health.report(failure, retried?.step ?? unhealthyStep(connection)),
+    ...health.report(failure, retried ? { step: retried.step } : unhealthyPart(connection)),
   };
   const errorCode = codeOf(error);
   if (error !== undefined) report.error = describeError(error);
@@ -109,11 +118,21 @@ function overdueProblem(connection: ConnectionReport | undefined): string | unde
   return output?.healthy === false && output.error ? `${overdue.problem}: ${output.error}` : overdue.problem;
 }
 
-/** Returns the step that is stuck or reports itself as unhealthy. */
-function unhealthyStep(connection: ConnectionReport | undefined): FailureLocation["step"] {
-  if (connection?.overdue) return connection.overdue.step;
-  if (connection?.output?.healthy === false) return "output";
-  return connection?.input?.healthy === false ? "input" : undefined;
+/** Returns the part that is stuck or reports itself as unhealthy. */
+function unhealthyPart(connection: ConnectionReport | undefined): FailureLocation {
+  if (connection?.overdue) return { step: connection.overdue.step };
+
+  for (const step of ["output", "input"] as const) {
+    const { healthy, middleware } = connection?.[step] ?? {};
+    if (healthy === false) return middleware === undefined ? { step } : { step, middleware };
+  }
+  return {};
+}
+
+/** Whether the route waits for a server, as opposed to having its messages rejected. */
+function isUnresponsive({ connection, attempts, health }: StatusSources): boolean {
+  const error = attempts.problem?.error ?? health.problem ?? connection?.nackError;
+  return connection?.overdue !== undefined || classify(error) === "outage";
 }
 
 /** The backlog is that of the probe. If the source has none, it is what the open consumer reports. */

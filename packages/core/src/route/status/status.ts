@@ -50,7 +50,7 @@ export interface RouteResult {
 export interface FailureLocation {
   /** The side of the route, including its middlewares. Absent if it is unknown, as when messages are dropped. */
   readonly step?: "input" | "handler" | "output";
-  /** The path of a middleware that could not be opened, such as `output.middlewares[0].dlq`. */
+  /** The path of the middleware that has failed, such as `output.middlewares[0].dlq`. */
   readonly middleware?: string;
 }
 

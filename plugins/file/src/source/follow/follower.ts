@@ -4,7 +4,7 @@ import { createStamp, DatasetColumns, FileDecoder, reportOversize } from "@mqb/d
 import { type DecodedBatch, recordCount, recordsBefore, type Stamp } from "@mqb/formats";
 import { type EndpointStatus, isMqbError, type MessageBatch, type OpenContext } from "@mqb/sdk";
 import type { ColumnDescription, TableDescription } from "@mqb/sdk/tables";
-import { type FileConfig, HELD_RECORD_MS, modeOf, QUIET_MS } from "../../config.ts";
+import { deletes, type FileConfig, HELD_RECORD_MS, modeOf, QUIET_MS } from "../../config.ts";
 import { notReadable, systemCodeOf } from "../../errors.ts";
 import { close, readAt } from "../../fs-calls.ts";
 import type { RecordSource } from "../consumer.ts";
@@ -158,7 +158,10 @@ export class Follower implements RecordSource {
     else Object.assign(details, { offset: files.at(-1)!.delivered.offset, pendingBytes: total - position });
 
     const error = this.hooks.problem();
-    const status = { healthy: error === undefined, target: this.config.path, details };
+    // An empty folder is only idle, and so is a path whose file is deleted after it was read.
+    const mayBeEmpty = this.isFileSet || deletes(this.config);
+    const isMissing = mayBeEmpty ? this.table.folders.size === 0 : files.length === 0;
+    const status = { healthy: error === undefined, target: this.config.path, details, ...(isMissing && { isMissing }) };
     return { ...status, ...(error !== undefined && { error }), ...(total > 0 && { progress: { position, total } }) };
   }
 
