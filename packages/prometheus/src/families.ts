@@ -1,4 +1,4 @@
-import type { Histogram, RouteRole, RouteStatus, ScheduleStatus } from "@mqb/core";
+import type { Histogram, RouteAttention, RouteRole, RouteStatus, ScheduleStatus } from "@mqb/core";
 import { storedRowsOf } from "@mqb/sdk/commands";
 import type { SideMetrics } from "@mqb/sdk/unstable";
 
@@ -19,6 +19,7 @@ export interface Measurements {
 }
 
 const ROLES: readonly RouteRole[] = ["leader", "standby", "paused"];
+const REASONS: readonly RouteAttention["reason"][] = ["rejecting", "waiting", "source_missing"];
 
 /** Values of the `outcome` label, with their keys in the accounting. */
 const OUTCOMES = [
@@ -92,6 +93,14 @@ export function familiesOf(measurements: Measurements): Family[] {
     "gauge",
     "1 while the route is connected and healthy",
     perRoute(routes, (one) => Number(one.healthy)),
+  );
+  family(
+    "mqb_route_attention",
+    "gauge",
+    "1 for the reason why the route delivers nothing although it should",
+    routes.flatMap(({ name, attention }) =>
+      REASONS.map((reason) => ({ labels: { route: name, reason }, value: Number(attention?.reason === reason) })),
+    ),
   );
   family(
     "mqb_route_received_total",

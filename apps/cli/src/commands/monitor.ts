@@ -167,7 +167,7 @@ function withRates(current: readonly Snapshot[], previous: readonly Snapshot[]) 
     const measured = (routes ?? []).map((route) => ({
       ...route,
       received_per_second: rate(route, "received"),
-      delivered_per_second: rate(route, "delivered", "replied"),
+      delivered_per_second: rate(route, "delivered"),
     }));
     return { pid, responding: routes !== undefined, routes: measured };
   });
@@ -207,7 +207,7 @@ function cellsOf(route: ReturnType<typeof withRates>[number]["routes"][number]):
     waiting === undefined && bytes !== undefined ? formatBytes(bytes) : number(waiting),
     age === undefined ? "-" : formatDuration(age),
     number(count(messages, ["in_flight"])),
-    number(count(messages, ["delivered", "replied"])),
+    number(count(messages, ["delivered"])),
     number(route.dead_letters_pending),
     number(count(messages, ["dropped", "rejected"])),
   ];
@@ -218,8 +218,9 @@ function formatBytes(bytes: number): string {
   return `${Number((bytes / 1000 ** power).toFixed(1))}${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
-function notesOf({ schedule, stored, waiting, error, failure, input }: RouteStatus, now: number): string[] {
-  const notes = schedule ? [describeRuns(schedule)] : [];
+function notesOf({ attention, schedule, stored, waiting, error, failure, input }: RouteStatus, now: number): string[] {
+  const notes = attention ? [attention.message] : [];
+  if (schedule) notes.push(describeRuns(schedule));
   if (stored) notes.push(describeStored(stored));
   const retried = describeWaiting(waiting, now);
   if (retried) notes.push(retried);
@@ -245,8 +246,9 @@ function fit(rows: readonly string[][], optional: readonly string[], width: numb
   return render(optional.length, Math.max(MIN_NAME_LENGTH, longest - excess(render(optional.length))));
 }
 
-function stateOf({ state, healthy, paused }: RouteStatus): string {
+function stateOf({ state, healthy, paused, attention }: RouteStatus): string {
   const isActive = state === "running" || state === "scheduled";
+  if (isActive && healthy && attention) return "attention";
   if (isActive && healthy) return paused ? "paused" : state;
   return `${isActive ? "unhealthy" : state}${paused ? "/paused" : ""}`;
 }

@@ -39,10 +39,13 @@ export function statusTable(instances: readonly InstanceRecord[], now: number): 
   if (instances.length === 0) return "No running mq-bridge instances.\n";
   const table = columns([HEADER, ...instances.flatMap((instance) => rowsOf(instance, now))]);
   const notes = instances.flatMap(({ pid, routes }) =>
-    routes.flatMap(({ label, schedule, stored, waiting }) =>
-      [schedule && describeRuns(schedule), stored && describeStored(stored), describeWaiting(waiting, now)].flatMap(
-        (note) => (note ? `${label} [${pid}]: ${note}` : []),
-      ),
+    routes.flatMap(({ label, attention, schedule, stored, waiting }) =>
+      [
+        attention?.message,
+        schedule && describeRuns(schedule),
+        stored && describeStored(stored),
+        describeWaiting(waiting, now),
+      ].flatMap((note) => (note ? `${label} [${pid}]: ${note}` : [])),
     ),
   );
   return printable(`${[...table, ...(notes.length > 0 ? ["", ...notes] : [])].join("\n")}\n`);
@@ -93,7 +96,7 @@ function rowsOf(instance: InstanceRecord, now: number): string[][] {
     name,
     label,
     endpoint,
-    routes[index]?.schedule?.waiting && summary.healthy ? "scheduled" : stateOf(summary),
+    shownState(summary, routes[index]),
     rate(summary.running ? summary.throughput : 0),
     rate(summary.average_throughput ?? 0),
     String(summary.message_sequence),
@@ -104,6 +107,11 @@ function rowsOf(instance: InstanceRecord, now: number): string[][] {
 
 function flowOf({ input, output }: InstanceRecord["routes"][number]): string {
   return `${input.scheme ?? input.endpoint} -> ${output.scheme ?? output.endpoint}`;
+}
+
+function shownState(summary: Summary, route: InstanceRecord["routes"][number] | undefined): string {
+  if (summary.healthy && route?.attention) return "attention";
+  return summary.healthy && route?.schedule?.waiting ? "scheduled" : stateOf(summary);
 }
 
 export function stateOf(summary: Summary): string {

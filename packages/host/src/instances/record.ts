@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { attentionSchema } from "../supervisor/attention.ts";
 import { waitingSchema } from "../supervisor/waiting.ts";
 
 export const SCHEMA_VERSION = 1;
@@ -47,6 +48,7 @@ const routeSchema = z.object({
     .optional()
     .describe("For a route with a step that stores rows, such as window"),
   waiting: waitingSchema.optional(),
+  attention: attentionSchema.optional(),
   summary: summarySchema,
 });
 

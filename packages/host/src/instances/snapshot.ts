@@ -54,6 +54,7 @@ export class Snapshots {
         ...scheduleOf(status),
         ...storedOf(status),
         ...(waiting && { waiting }),
+        ...(status.attention && { attention: status.attention }),
       };
     });
   }

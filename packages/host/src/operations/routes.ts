@@ -5,6 +5,7 @@ import { storedRowsOf } from "@mqb/sdk/commands";
 import * as z from "zod";
 import { hostErrors } from "../errors.ts";
 import { defineOperation, type Operation, type OperationContext, verbatim } from "../operation.ts";
+import { attentionSchema } from "../supervisor/attention.ts";
 import type { SupervisedRoute } from "../supervisor/route-set.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
@@ -44,7 +45,7 @@ const lagSchema = z.object({
 
 const locationSchema = z.object({
   step: z.enum(["input", "handler", "output"]).optional(),
-  middleware: z.string().optional().describe("The path of a middleware that could not be opened"),
+  middleware: z.string().optional().describe("The path of the step that has failed, if it is not the endpoint itself"),
 });
 
 const scheduleSchema = z.object({
@@ -91,10 +92,7 @@ export const routeSchema = z.object({
     .describe("For a connected route with a step that stores rows, such as window"),
   waiting: waitingSchema.optional(),
   healthy: z.boolean(),
-  attention: z
-    .object({ reason: z.enum(["rejecting", "waiting", "source_missing"]), message: z.string() })
-    .optional()
-    .describe("Set while the route delivers nothing although it should, even if it is healthy"),
+  attention: attentionSchema.optional(),
   error: z.string().optional(),
   failure: locationSchema
     .extend({ since_ms: z.number(), next_retry_at_ms: z.number().optional() })
@@ -164,7 +162,9 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
     };
   const status = route.status();
   const shown = (text: string | undefined) => text && withShownPaths(text, expansion);
-  const { deadLettered, inFlight, ...counts } = status.accounting;
+  const { deadLettered, inFlight, replied, ...counts } = status.accounting;
+  // A target that responds, such as an HTTP server, has received the message too.
+  const delivered = counts.delivered + replied;
   const endpoint = ({ type, scheme, label }: ResolvedEndpoint, details: EndpointStatus | undefined) => ({
     type,
     scheme,
@@ -180,13 +180,13 @@ export function toStatus(entry: SupervisedRoute, { clock, supervisor }: Operatio
     finished: end !== undefined,
     outcome: end?.outcome,
     elapsed_s: elapsed,
-    average_messages_per_second: elapsed > 0 ? Math.round((counts.delivered + counts.replied) / elapsed) : 0,
+    average_messages_per_second: elapsed > 0 ? Math.round(delivered / elapsed) : 0,
     paused: route.paused,
     lag: status.lag && toLag(status.lag),
     stored: stored && { unsent_rows: stored.unsent, read_until_ms: stored.readUntil },
     waiting: waitingOf(status),
     started_at_ms: status.startedAt,
-    messages: { ...counts, dead_lettered: deadLettered, in_flight: inFlight },
+    messages: { ...counts, delivered, dead_lettered: deadLettered, in_flight: inFlight },
     dead_letters_pending: supervisor.deadLetters.get(entry),
     drops: [...status.drops],
     failure: status.failure && {
@@ -276,8 +276,10 @@ export const routeStop = routeAction("route_stop", "Stop a route after its batch
   supervisor.stop(name),
 );
 
-export const routePause = routeAction("route_pause", "Stop reading and keep the connections", (supervisor, name) =>
-  supervisor.setPaused(name, true),
+export const routePause = routeAction(
+  "route_pause",
+  "Stop reading and retrying, and keep the connections",
+  (supervisor, name) => supervisor.setPaused(name, true),
 );
 
 export const routeResume = routeAction("route_resume", "Continue reading after a pause", (supervisor, name) =>
