@@ -156,9 +156,12 @@ await withKafka(() => {
     it("reads topics created later from their beginning", async () => {
       const stem = freshName();
       const sink = new CollectingPublisher();
-      await startRoute({ input: kafka(`^${stem}-[ab]$`, DISCOVERY) }, sink);
+      const route = await startRoute({ input: kafka(`^${stem}-[ab]$`, DISCOVERY) }, sink);
+      expect(route.status().attention?.reason).toBe("source_missing");
+
       for (const value of "acb") await topicWith([{ value }], { topic: `${stem}-${value}` });
       await expect.poll(() => texts(sink.messages).sort()).toEqual(["a", "b"]);
+      expect(route.status().input?.isMissing).toBeUndefined();
     });
 
     it("excludes internal topics and the route's own output", async () => {

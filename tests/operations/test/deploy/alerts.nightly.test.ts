@@ -23,6 +23,18 @@ function testRules(file: string): void {
   expect(status, `${stdout}${stderr}\n${readFileSync(file, "utf8")}`).toBe(0);
 }
 
+/** Returns a function that tests the rules against a recording, and stores it if `MQB_RECORD` is set. */
+function checker(directory: TempDir) {
+  return async (recording: Recording, file: string, description: string, alerts: readonly string[]) => {
+    testRules(await directory.write(file, recording.toTest(description, RULE_FILE, alerts)));
+    if (process.env["MQB_RECORD"] !== "1") return;
+    writeFileSync(
+      `${RECORDED}/${file}`,
+      recording.toTest(description, "../../../../../deploy/monitoring/alerts.yaml", alerts),
+    );
+  };
+}
+
 async function query(url: string, sql: string): Promise<void> {
   const client = new pg.Client(url);
   await client.connect();
@@ -64,14 +76,7 @@ async function pipeline() {
       await query(url, "INSERT INTO customers DEFAULT VALUES");
     },
     produceInvalid: () => appendFileSync(feed, '{"id":"not a number"}\n'),
-    async check(recording: Recording, file: string, description: string, alerts: readonly string[]) {
-      testRules(await directory.write(file, recording.toTest(description, RULE_FILE, alerts)));
-      if (process.env["MQB_RECORD"] !== "1") return;
-      writeFileSync(
-        `${RECORDED}/${file}`,
-        recording.toTest(description, "../../../../../deploy/monitoring/alerts.yaml", alerts),
-      );
-    },
+    check: checker(directory),
     async [Symbol.asyncDispose]() {
       await producer[Symbol.asyncDispose]();
       await proxy.close();
@@ -188,11 +193,29 @@ describe.skipIf(!HAS_PROMTOOL || !KAFKA || !POSTGRES)("alerts on real faults", (
   });
 });
 
+it.skipIf(!HAS_PROMTOOL)("alerts on a source file that does not exist", TIMEOUT, async () => {
+  await using directory = await TempDir.create();
+  await directory.write("empty.jsonl", "");
+  const routes = {
+    missing: { from: "misspelled.jsonl", to: "a.jsonl" },
+    idle: { from: "empty.jsonl", to: "b.jsonl" },
+  };
+  await using a = await startInstance("a", routes, directory);
+  await a.until(/reason="source_missing"} 1/);
+
+  const recording = new Recording([a], RULES);
+  await recording.record(7);
+  const description = "The file of one route does not exist, and that of another is empty.";
+  await checker(directory)(recording, "missing-source.yaml", description, ["MqbRouteNeedsAttention missing"]);
+});
+
 describe.skipIf(!HAS_PROMTOOL)("the committed recordings", () => {
-  it("pass, and every alert fires on one of them", () => {
+  it("pass, and each alert that can be recorded fires on one of them", () => {
     const files = readdirSync(RECORDED).map((name) => `${RECORDED}/${name}`);
     for (const file of files) testRules(file);
     const text = files.map((file) => readFileSync(file, "utf8")).join();
-    for (const [, name] of RULES.matchAll(/- alert: (\w+)/g)) expect(text).toContain(`labels: '{alertname="${name}"`);
+    // Recording a wait of a day would take 24 minutes, so `alerts.test.yaml` covers that alert.
+    const names = Array.from(RULES.matchAll(/- alert: (\w+)/g), ([, name]) => name);
+    expect(names.filter((name) => !text.includes(`labels: '{alertname="${name}"`))).toEqual(["MqbMessagesWaitLong"]);
   });
 });

@@ -8,7 +8,7 @@ const TIME_SCALE = 60;
 const SCRAPE_TIMEOUT_MS = 3000;
 const MQB = fileURLToPath(new URL("../../../../mqb", import.meta.url));
 
-const HEADER = `# Recorded from real mqb processes, Kafka and PostgreSQL by tests/operations/test/deploy/alerts.nightly.test.ts. Do not edit.
+const HEADER = `# Recorded from real mqb processes and servers by tests/operations/test/deploy/alerts.nightly.test.ts. Do not edit.
 # Time is scaled by ${TIME_SCALE}: each sample is one second of the recording, and *_age_seconds is multiplied accordingly.
 # All other values are as scraped. Series that no rule reads are omitted.`;
 
