@@ -66,7 +66,9 @@ it.each([
 });
 
 it("a pause holds the stored retries that become due", async () => {
-  const { route, state, folder, delivered } = await failingRoute({ retry: { after: ["1h"], store: "sqlite:retry.db" } });
+  const { route, state, folder, delivered } = await failingRoute({
+    retry: { after: ["1h"], store: "sqlite:retry.db" },
+  });
   await expect.poll(() => route.status().waiting?.messages === MESSAGES && route.status().inFlight.batches).toBe(0);
 
   route.pause();

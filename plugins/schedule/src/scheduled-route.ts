@@ -199,7 +199,8 @@ export class ScheduledRoute implements Route {
       ...run,
       role: roleOf(this),
       ...(run ? addTotals(this.totals, run) : this.totals),
-      state,
+      // A run reports `reconnecting` also while its open target refuses connections.
+      state: state === "running" && run?.state === "reconnecting" ? run.state : state,
       healthy: state !== "idle" && !failure && isRunHealthy,
       ...(error !== undefined && { error }),
       ...(errorCode !== undefined && { errorCode }),

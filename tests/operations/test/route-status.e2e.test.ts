@@ -47,7 +47,12 @@ it("top, status and the metrics agree on routes that deliver nothing, and the pr
       ),
     );
 
-  const expected = { rejected: "rejecting", missing: "source_missing", no_folder: "source_missing", enriched: "waiting" };
+  const expected = {
+    rejected: "rejecting",
+    missing: "source_missing",
+    no_folder: "source_missing",
+    enriched: "waiting",
+  };
   await expect.poll(attention).toEqual(expected);
   await expect.poll(metrics).toContain('mqb_route_messages_total{route="accepted",outcome="delivered"} 3\n');
   await expect.poll(metrics).toContain('mqb_route_up{route="invalid"} 0\n');

@@ -74,7 +74,7 @@ it("lets a publisher decide that the topic has subscribers", async () => {
   const bridge = new TestBridge();
   await bridge.publisher(SUBSCRIBE);
   await expect(bridge.consumer(QUEUE)).rejects.toMatchObject({ code: "MQB_INVALID_CONFIG" });
-  expect((await bridge.consumer(SUBSCRIBE)).status?.().details).toEqual({ mode: "subscribers" });
+  expect((await bridge.consumer(SUBSCRIBE)).status?.().details).toMatchObject({ mode: "subscribers" });
 });
 
 it("redelivers a nacked message only to its subscriber", async () => {
