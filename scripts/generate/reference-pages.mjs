@@ -90,7 +90,6 @@ These pages have the exceptions and limits that the guides omit:
 - [Checkpoints](checkpoint-details.md): where each source stores its position
 - [Templates](template-details.md): escaping, keys, and conditions as in SQL
 - [Lookups](lookup-details.md): requests, concurrency and failures
-- [HTTP](http-details.md): statuses, limits, forwarding and streamed bodies
 
 ## Plugins
 

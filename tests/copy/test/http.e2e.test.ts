@@ -12,7 +12,6 @@ import { createShell, recipe, type Shell } from "./shell.ts";
 
 const rest = recipe("connectors/download");
 const httpCommand = recipe("connectors/http");
-const detailsCommand = recipe("reference/http-details");
 const TOKEN = "t0ken-of-the-test";
 const SECRET = "s3cret-of-the-test";
 const read = ({ dir }: Shell, name: string): string => readFileSync(join(dir.path, name), "utf8");
@@ -53,8 +52,15 @@ describe("a URL as the source", () => {
     };
     await using api = await httpStub(({ path }) => requests[path] ?? { status: 404, body: "" });
     const shell = await createShell({ API: api.url, TOKEN });
-    const names = ["--limit 5", "report.jsonl", "products.jsonl", "orders.csv", "users.jsonl", "events.jsonl"];
-    const [limited] = await Promise.all(names.map((name) => shell.succeed(rest(name))));
+    const commands = [
+      'mqb copy "$API/export.jsonl.gz" - --limit 5',
+      'mqb copy "$API/report?year=2026#format=csv&csv.header=false&csv.columns=[\\"id\\",\\"total\\"]" report.jsonl',
+      'mqb copy "$API/products" products.jsonl',
+      rest("orders.csv"),
+      rest("users.jsonl"),
+      'mqb copy "$API/events?records_at=/log&cursor_param=since&cursor_field=id" events.jsonl',
+    ];
+    const [limited] = await Promise.all(commands.map(shell.succeed));
     expect(limited!.lines).toHaveLength(5);
     expect(read(shell, "report.jsonl")).toBe('{"id":"1","total":"9"}\n');
     expect(read(shell, "orders.csv")).toBe("id\n1\n2\n3\n");
@@ -77,10 +83,17 @@ describe("a URL as the source", () => {
     });
     const shell = await createShell({ API: api.url, TOKEN });
     writeFileSync(join(shell.dir.path, "issues.graphql"), "{ issues(first: 2) { nodes { id } } }");
-    const endless = [rest("prices.csv").replace("60000", "1"), rest("changes.jsonl")].map(
-      (command) => `${command} --limit 2`,
+    const endless = [
+      'mqb copy "$API/price?polling_interval_ms=1" prices.csv',
+      'mqb copy "$API/stream" changes.jsonl --follow',
+    ].map((command) => `${command} --limit 2`);
+    await Promise.all(
+      [
+        rest("issues.jsonl"),
+        'mqb copy "$API/search?headers.x-api-key=$TOKEN#body={\\"status\\":\\"open\\"}" found.jsonl',
+        ...endless,
+      ].map(shell.succeed),
     );
-    await Promise.all([rest("issues.jsonl"), rest("found.jsonl"), ...endless].map(shell.succeed));
     const files = ["issues.jsonl", "found.jsonl", "prices.csv", "changes.jsonl"].map((name) => read(shell, name));
     expect(files).toEqual([LINES, LINES, "price\n1\n1\n", '{"id":1}\n{"id":2}\n']);
     expect(api.requests.find(({ path }) => path === "/search")).toMatchObject({
@@ -106,8 +119,10 @@ describe("a URL as the target", () => {
     );
     const shell = await createShell({ API: api.url, TOKEN });
     await shell.succeed(`printf '${LINES}' > orders.jsonl`);
-    await shell.succeed(httpCommand('"$API/orders?bearer_token'));
-    const { code, stderr } = await shell.run(httpCommand("method=PUT"));
+    await shell.succeed('mqb copy orders.jsonl "$API/orders?bearer_token=$TOKEN"');
+    const { code, stderr } = await shell.run(
+      'mqb copy orders.jsonl "$API/orders/\\${payload:id}?method=PUT&bearer_token=$TOKEN"',
+    );
     expect([code, stderr]).toEqual([1, expect.stringContaining("no such order")]);
     const seen = api.requests.map(({ method, path, text }) => `${method} ${path} ${text}`).sort();
     expect(seen).toEqual([
@@ -126,7 +141,12 @@ describe("the requests to a target", () => {
     await using api = await httpStub(({ path }) => ({ json: path === "/score" ? { ok: false, error: "low" } : {} }));
     const shell = await createShell({ API: api.url });
     writeFileSync(join(shell.dir.path, "orders.jsonl"), LINES);
-    const commands = [httpCommand("/bulk"), httpCommand("/chat"), detailsCommand("/form"), httpCommand("/score")];
+    const commands = [
+      httpCommand("/bulk"),
+      `mqb copy orders.jsonl "$API/chat"'?body={"text":"New order \${payload:id}"}'`,
+      'mqb copy orders.jsonl "$API/form?body_format=form"',
+      'mqb copy orders.jsonl "request:?to=$API/score&forward_to=responses.jsonl"',
+    ];
     await Promise.all(commands.map((command) => shell.succeed(command)));
     const bodies = (path: string) =>
       api.requests.flatMap((request) => (request.path === path ? request.text : [])).sort();
@@ -206,10 +226,10 @@ describe("a listener", () => {
   const github = { "x-hub-signature-256": `sha256=${hmac(body, "hex")}` };
   const now = Math.floor(Date.now() / 1000);
 
-  /** Starts a command of the recipe on a free port, and returns a function that posts `body`. */
-  async function listen(shell: Shell, text: string, commandWith = httpCommand) {
+  /** Starts a command on a free port, and returns a function that posts `body`. */
+  async function listen(shell: Shell, text: string) {
     const port = await freePort();
-    const command = commandWith(text).replace("8080", String(port));
+    const command = text.replace("8080", String(port));
     const started = shell.start(command);
     const url = `http://127.0.0.1:${port}${/:\d+(\/\w+)/.exec(command)![1]}`;
     await eventually(
@@ -227,12 +247,17 @@ describe("a listener", () => {
   }
 
   it.each([
-    ["hooks.jsonl", github],
-    ["stripe.jsonl", { "stripe-signature": `t=${now},v1=${hmac(`${now}.${body}`, "hex")}` }],
-    ["shop.jsonl", { "x-shopify-hmac-sha256": hmac(body, "base64") }],
-  ])("writes only signed requests to %s, one per line", async (file, headers) => {
+    ["hooks.jsonl", "github?", github],
+    [
+      "stripe.jsonl",
+      "stripe?hmac_scheme=stripe&",
+      { "stripe-signature": `t=${now},v1=${hmac(`${now}.${body}`, "hex")}` },
+    ],
+    ["shop.jsonl", "shop?", { "x-shopify-hmac-sha256": hmac(body, "base64") }],
+  ])("writes only signed requests to %s, one per line", async (file, path, headers) => {
     const shell = await createShell({ SECRET });
-    const { started, url, post } = await listen(shell, file);
+    const command = httpCommand("hooks.jsonl").replace("github?", path).replace("hooks.jsonl", file);
+    const { started, url, post } = await listen(shell, command);
     const forged = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [
         name,
@@ -253,7 +278,10 @@ describe("a listener", () => {
 
   it("stores an array as rows, and fails its request unless all are stored", async () => {
     const shell = await createShell();
-    const { post } = await listen(shell, "sendgrid");
+    const { post } = await listen(
+      shell,
+      "mqb copy http://0.0.0.0:8080/sendgrid 'sqlite://events.db?table=events&key=id'",
+    );
     const statuses = [];
     for (const text of [
       JSON.stringify(ROWS),
@@ -271,14 +299,17 @@ describe("a listener", () => {
   });
 
   it("listens on another address with listen=true", async () => {
-    const { started, post } = await listen(await createShell(), "listen=true", detailsCommand);
+    const { started, post } = await listen(
+      await createShell(),
+      'mqb copy "http://127.0.0.1:8080/events?listen=true" -',
+    );
     expect(await post()).toBe(202);
     await expect.poll(() => started.stdout).toContain("opened");
   });
 
   it("forwards the selected headers", async () => {
     await using api = await httpStub(() => ({ status: 201, body: "" }));
-    const { post } = await listen(await createShell({ SECRET, API: api.url }), "forward_headers");
+    const { post } = await listen(await createShell({ SECRET, API: api.url }), httpCommand("forward_headers"));
     expect(await post({ ...github, "x-github-event": "push", "x-other": "1" })).toBe(201);
     expect(api.requests).toMatchObject([{ path: "/hooks", text: body, headers: { "x-github-event": "push" } }]);
     expect(api.requests[0]!.headers).not.toHaveProperty("x-other");

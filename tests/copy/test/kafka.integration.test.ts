@@ -76,18 +76,20 @@ it("prints a topic, its newest records, and what a group has not read", async ()
   const { shell, name, succeed, start } = await setUp();
   await first.create(name("orders"), records);
   const printed = async (text: string) => (await succeed(command(text))).lines;
-  expect((await printed('mqb copy "$KAFKA/orders" - --drain')).sort()).toEqual(orders);
+  expect((await succeed('mqb copy "$KAFKA/orders" - --drain')).lines.sort()).toEqual(orders);
   expect(await printed("--last 5")).toEqual(orders.slice(4));
   expect((await printed("--filter")).sort()).toEqual(orders.slice(5));
   const following = start('mqb copy "$KAFKA/orders" -');
   await eventually(() => following.stdout.split("\n").length > orders.length, "the existing records", 30_000);
 
-  await printed("source_metadata");
+  await succeed(`mqb copy "$KAFKA/orders?source_metadata=true" 'orders.jsonl?format=normal' --drain`);
   const envelope: unknown = JSON.parse((await shell.dir.read("orders.jsonl")).split("\n")[0]!);
   expect(envelope).toMatchObject({ metadata: { "mqb.kafka.offset": "0", "mqb.kafka.key": expect.any(String) } });
 
   const groupId = name("billing");
-  expect((await succeed(command("billing.jsonl"))).stderr).toContain(`commits the offsets of group "${groupId}"`);
+  expect((await succeed('mqb copy "$KAFKA/orders?group_id=billing" billing.jsonl --drain')).stderr).toContain(
+    `commits the offsets of group "${groupId}"`,
+  );
   expect((await shell.dir.read("billing.jsonl")).trim().split("\n").sort()).toEqual(orders);
   await first.producer.send({ topic: name("orders"), messages: [{ value: "unread" }] });
   expect(await printed("--peek")).toEqual(["unread"]);
@@ -160,7 +162,7 @@ it("keys the rows of a file by a field, in the partitions that Java chooses", as
   const rows = Array.from({ length: 12 }, (_, id) => ({ key: `${id}`, value: `{"id":${id}}` }));
   await shell.dir.write("events.jsonl", rows.map(({ value }) => `${value}\n`).join(""));
   await succeed(command("events?key=id"));
-  await succeed(command("payload:id"));
+  await succeed('mqb copy events.jsonl "$KAFKA/events?key=\\${payload:id}"');
   await first.create(name("reference"), [...rows, ...rows], { numPartitions: 6 });
   const placed = async (topic: string) =>
     (await first.read(name(topic))).map(({ partition, key, value }) => `${partition} ${key} ${value}`);
@@ -185,7 +187,11 @@ it("sets the value, timestamp, partition and headers of a record from its row", 
     { key: "no value", at, p: 0 },
   ];
   await shell.dir.write("pairs.jsonl", rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
-  expect(await run(command("pairs.jsonl"))).toMatchObject({
+  expect(
+    await run(
+      `mqb copy pairs.jsonl "$KAFKA/events"'?key=\${payload:key}&value=\${payload:value}&timestamp=\${payload:at}&partition=\${payload:p}&headers.origin=import'`,
+    ),
+  ).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("no partition 3"),
   });
@@ -207,7 +213,7 @@ it("writes a tombstone for each key", async () => {
   const { shell, name, succeed } = await setUp();
   await first.create(name("events"), [], { numPartitions: 1 });
   await shell.dir.write("deleted.csv", "id\nuser-2\n");
-  await succeed(command("tombstone=true"));
+  await succeed('mqb copy deleted.csv "$KAFKA/events?tombstone=true&key=id"');
   expect(await first.read(name("events"))).toMatchObject([{ key: Buffer.from("user-2"), value: null }]);
 });
 
@@ -223,7 +229,7 @@ it("copies topics to another cluster with their partitions, records and settings
     first.create(name("shop-b"), records, { numPartitions: 4 }),
   ]);
   await succeed(command('"$KAFKA2/orders"'));
-  await succeed(command("^shop-"));
+  await succeed('mqb copy "$KAFKA/^shop-.*" "$KAFKA2" --drain');
   const compare = async (topic: string): Promise<void> => {
     const [copied, original] = await Promise.all([second.read(topic), first.read(topic)]);
     expect(copied).toEqual(original);

@@ -44,11 +44,11 @@ it("publishes retained messages, and reads them again without leaving a session"
   await shell.succeed(own(command("readings.csv")));
   await broker.count(1);
   const reading = /^sensors\/a\/temperature (\{.*\}) \(retained\)$/.exec(broker.lines[0]!)![1]!;
-  await shell.succeed(own(command("--peek")));
+  await shell.succeed(own(`mqb copy "$MQTT/sensors/+/temperature" 'readings.jsonl?format=raw' --peek`));
   expect(await shell.dir.read("readings.jsonl")).toBe(`${reading}\n`);
 
   await broker.publish("sensors/b", "while no copy runs");
-  const following = shell.start(own(command('mqb copy "$MQTT/sensors/#" -')));
+  const following = shell.start(own('mqb copy "$MQTT/sensors/#" -'));
   await eventually(() => following.stdout !== "", "the retained message", 30_000);
   await broker.publish("sensors/b", "new");
   await eventually(() => following.stdout.includes("new"), "the new message");
@@ -72,7 +72,9 @@ it("deletes the retained messages of a tree", async () => {
   const { id, shell, own, watch } = await setUp();
   const broker = await watch(MQTT);
   for (const topic of ["old/a", "old/b/c", "kept"]) await broker.publish(topic, "on", true);
-  const { stdout } = await shell.succeed(command("payload=").replace("/old/", `/${id}/old/`));
+  const { stdout } = await shell.succeed(
+    `mqb copy "$MQTT/${id}/old/#" "$MQTT/\\\${metadata:topic}?retain=true&payload=" --drain`,
+  );
   expect(stdout).toContain("copied 2 ");
   expect((await shell.succeed(own('mqb copy "$MQTT/#" - --drain'))).lines).toEqual(["on"]);
   await broker.count(5);
@@ -97,7 +99,7 @@ it("sets MQTT 5 properties from the rows", async () => {
 it("collects the messages of a persistent session, which cannot be peeked", async () => {
   const { id, shell, own, watch } = await setUp();
   const broker = await watch(MQTT);
-  const collect = own(command("client_id"));
+  const collect = own('mqb copy "$MQTT/sensors/#?client_id=archive" archive.jsonl --drain --append');
   expect((await shell.succeed(collect)).stderr).toContain(`removes the messages from the session "${id}"`);
   await broker.publish("sensors/a", "1");
   const peek = await shell.run(own('mqb copy "$MQTT/sensors/#?client_id=archive" - --peek'));
@@ -126,7 +128,7 @@ it("bridges two brokers in both directions without an echo", async () => {
   const { shell, own, watch } = await setUp();
   const [a, b] = [await watch(MQTT), await watch(MQTT2)];
   await a.publish("sensors/a", "a", true);
-  await shell.succeed(own(command("site-1")));
+  await shell.succeed(own('mqb copy "$MQTT/sensors/#" "$MQTT2/site-1/sensors/#" --drain'));
   await b.publish("sensors/b", "b", true);
   shell.start(own(command('mqb copy "$MQTT/sensors/#" "$MQTT2"')));
   shell.start(own(command('mqb copy "$MQTT2/sensors/#" "$MQTT"')));

@@ -30,7 +30,7 @@ async function setUp(count: number, { retention = RetentionPolicy.Limits, NATS2 
   for (let n = 1; n <= count; n++) await add(n);
   await add(0);
   const shell = await createShell({ NATS: serverUrl("NATS"), NATS2 });
-  const succeed = (text: string) => shell.succeed(named(command(text)));
+  const succeed = (text: string) => shell.succeed(named(text));
   const state = async () => (await manager.streams.info(stream)).state;
   return { ...shell, stream, connection, manager, named, add, succeed, state };
 }
@@ -46,12 +46,13 @@ it("exports the current keys of a bucket with the command that an error suggests
   for (const value of ["old", "new"]) await Promise.all([kv.put("a", value), kv.put("b", value)]);
   await kv.delete("b");
   const shell = await createShell({ NATS: serverUrl("NATS") });
+  const exportKeys = `mqb copy "$NATS"'?stream=KV_settings&deliver_policy=last_per_subject|edit?wrap=value&set.key=\${metadata:mqb.src.nats_subject}' - --drain --filter 'headers["KV-Operation"] IS NULL'`;
   const [rows, guess] = await Promise.all([
-    shell.succeed(command("KV_").replace("settings", bucket)),
+    shell.succeed(exportKeys.replace("settings", bucket)),
     shell.run('mqb copy "$NATS?bucket=settings" -'),
   ]);
   expect(rows.lines).toEqual([`{"value":"new","key":"$KV.${bucket}.a"}`]);
-  for (const part of command("KV_").replace("settings", "NAME").split('"$NATS"')[1]!.split(" - "))
+  for (const part of exportKeys.replace("settings", "NAME").split('"$NATS"')[1]!.split(" - "))
     expect(guess.stderr).toContain(part);
 });
 
@@ -59,9 +60,9 @@ it("prints a stream or a subject, and leaves no consumer behind", async () => {
   const { dir, stream, succeed, state } = await setUp(6);
   const [all, last, edited] = await Promise.all([
     succeed('mqb copy "$NATS?stream=orders" - --drain'),
-    succeed("--last 5"),
-    succeed("set.subject"),
-    succeed("start_from"),
+    succeed(command("--last 5")),
+    succeed(`mqb copy "$NATS?stream=orders"'|edit?set.subject=\${metadata:mqb.src.nats_subject}' - --last 1`),
+    succeed('mqb copy "$NATS/orders.*?start_from=2026-01-31T12:00:00Z" orders.csv --drain'),
   ]);
   expect(all.lines).toEqual([1, 2, 3, 4, 5, 6, 0].map(row));
   expect(last.lines).toEqual([2, 3, 4, 5, 6].map(row));
@@ -76,7 +77,7 @@ it("publishes equal rows to the stream of the subject, or to a new stream withou
   await dir.write("orders.jsonl", `${line}\n${line}\n`);
   const [, created] = await Promise.all([
     succeed('mqb copy orders.jsonl "$NATS/orders.new"'),
-    succeed("payload:region"),
+    succeed(`mqb copy orders.jsonl "$NATS"'/events.\${payload:region}?stream=EVENTS'`),
   ]);
   expect((await contentOf(manager, stream)).slice(1)).toEqual(Array(2).fill(`${stream}.new ${line}`));
   expect(created.stderr).toContain(named("created the stream EVENTS"));
@@ -88,7 +89,7 @@ it("copies a stream to another server with its subjects", async () => {
   expect(hasBinary, "scripts/services install nats").toBe(true);
   await using server = await PrivateServer.start("jetstream { store_dir: @STORE@ }");
   const { stream, manager, succeed } = await setUp(2, { NATS2: server.url });
-  await succeed("$NATS2");
+  await succeed(command("$NATS2"));
   const other = await connect({ servers: server.url });
   const copied = await contentOf(await other.jetstreamManager(), stream).finally(() => void other.close());
   expect(copied).toEqual(await contentOf(manager, stream));
@@ -96,25 +97,27 @@ it("copies a stream to another server with its subjects", async () => {
 
 it("continues after the previous run with --resume", async () => {
   const { add, succeed } = await setUp(2);
-  expect((await succeed("--resume")).lines).toEqual([1, 2].map(row));
+  expect((await succeed('mqb copy "$NATS/orders.new" - --drain --resume')).lines).toEqual([1, 2].map(row));
   await add(3);
-  expect((await succeed("--resume")).lines).toEqual([row(3)]);
+  expect((await succeed('mqb copy "$NATS/orders.new" - --drain --resume')).lines).toEqual([row(3)]);
 });
 
 it("empties a work queue only through a durable consumer, and says so", async () => {
   const { succeed, state } = await setUp(2, { retention: RetentionPolicy.Workqueue });
-  expect((await succeed("--peek")).lines).toEqual([1, 2, 0].map(row));
+  expect((await succeed('mqb copy "$NATS?stream=orders&durable=export" - --peek')).lines).toEqual([1, 2, 0].map(row));
   expect(await state()).toMatchObject({ messages: 3, consumer_count: 0 });
-  expect((await succeed("taken.jsonl")).stderr).toMatch(/^note: .*removes them from a work-queue/);
+  expect((await succeed('mqb copy "$NATS?stream=orders&durable=export" taken.jsonl --drain')).stderr).toMatch(
+    /^note: .*removes them from a work-queue/,
+  );
   expect(await state()).toMatchObject({ messages: 0, consumer_count: 1 });
 });
 
 it("follows a subject that no stream captures", async () => {
   const { dir, named, start, succeed } = await setUp(0);
   await dir.write("orders.jsonl", `${[1, 2, 3].map(row).join("\n")}\n`);
-  const subscriber = start(named(command("--limit 3")));
+  const subscriber = start(named('mqb copy "$NATS/alerts" - --limit 3'));
   await expect.poll(() => subscriber.stderr).toContain("only new messages");
-  await succeed("no_jetstream");
+  await succeed('mqb copy orders.jsonl "$NATS/alerts?no_jetstream=true"');
   expect(await subscriber.ended).toMatchObject({ code: 0 });
   expect(subscriber.stdout).toBe(await dir.read("orders.jsonl"));
 });
@@ -122,7 +125,7 @@ it("follows a subject that no stream captures", async () => {
 it("deduplicates by a field, and sets headers", async () => {
   const { dir, stream, manager, succeed } = await setUp(0);
   await dir.write("orders.jsonl", `${[1, 2, 1].map(row).join("\n")}\n`);
-  await succeed("msg_id=");
+  await succeed(command("msg_id="));
   expect((await contentOf(manager, stream)).slice(1)).toEqual([1, 2].map((n) => `${stream}.new ${row(n)}`));
   const { header } = await manager.streams.getMessage(stream, { seq: 3 });
   expect([header.get("Nats-Msg-Id"), header.get("origin")]).toEqual(["2", "import"]);
@@ -187,7 +190,7 @@ it("copies to another stream without a prefix of the subjects", async () => {
   const connection = await connect({ servers: serverUrl("NATS") });
   onTestFinished(() => connection.close());
   await connection.jetstream().publish(named("orders.events.eu"), row(1));
-  await succeed("strip_prefix");
+  await succeed('mqb copy "$NATS/orders.events.>" "$NATS/events.>?stream=EVENTS&strip_prefix=orders" --drain');
   expect(await contentOf(manager, named("EVENTS"))).toEqual([named(`events.eu ${row(1)}`)]);
   await connection.jetstream().publish(`${stream}.$JS.API.STREAM.DELETE.${stream}`, "");
   const hostile = await run(

@@ -34,20 +34,20 @@ async function setUp() {
 }
 
 it("publishes to a queue with other arguments, and peeks without consuming", options, async () => {
-  const { channel, name, bodies, succeed } = await setUp();
+  const { shell, channel, name, own, bodies, succeed } = await setUp();
   await channel.queueDeclare(name("orders"), { durable: true }, { "x-max-length": 10 });
-  await succeed('mqb copy orders.jsonl "$AMQP?queue=orders"');
+  await shell.succeed(own('mqb copy orders.jsonl "$AMQP?queue=orders"'));
   const { lines, stderr } = await succeed("--peek");
   expect(lines).toEqual(ORDERS);
   expect(stderr.split("\n")[0]).toContain('"redelivered"');
-  expect((await succeed("--last")).lines).toEqual(ORDERS.slice(1));
+  expect((await shell.succeed(own('mqb copy "$AMQP?queue=orders" - --last 1'))).lines).toEqual(ORDERS.slice(1));
   expect(await bodies("orders")).toEqual(ORDERS);
 });
 
 it("saves, restores and moves a quorum queue, which it neither peeks nor reads with --no-resume", options, async () => {
   const { shell, channel, name, own, take, bodies, succeed } = await setUp();
   await channel.queueDeclare(name("orders"));
-  await succeed("arguments.x-queue-type");
+  await shell.succeed(own('mqb copy orders.jsonl "$AMQP?queue=failed&arguments.x-queue-type=quorum"'));
   await channel.basicPublish("", name("failed"), "text", { headers: { attempt: 3 }, correlationId: "c" });
   const [peek, noResume] = await Promise.all(
     ["--peek", "--drain --no-resume"].map((flags) => shell.run(own(`mqb copy "$AMQP?queue=failed" - ${flags}`))),
@@ -102,27 +102,30 @@ it("fails if standard output is closed after it has consumed messages, but not i
 });
 
 it("watches an exchange while a copy publishes to it", options, async () => {
-  const { shell, channel, name, own, bodies, succeed } = await setUp();
+  const { shell, channel, name, own, bodies } = await setUp();
   await channel.exchangeDeclare(name("events"), "topic");
   await channel.queueDeclare(name("orders"));
   await channel.queueBind(name("orders"), name("events"), "orders.de");
-  const watcher = shell.start(own(command("routing_key=orders.*")));
+  const watcher = shell.start(own('mqb copy "$AMQP?exchange=events&routing_key=orders.*" -'));
   const ping = async () => (await channel.basicPublish(name("events"), "orders.ping", "ping")) && watcher.stdout;
   await expect.poll(ping, { timeout: 60_000 }).toContain("ping");
-  await succeed("routing_key=orders.\\");
+  await shell.succeed(own('mqb copy orders.jsonl "$AMQP?exchange=events&routing_key=orders.\\${payload:country}"'));
   await expect.poll(() => watcher.stdout, { timeout: 60_000 }).toContain(ORDERS.join("\n"));
   expect(await bodies("orders")).toEqual(ORDERS.slice(0, 1));
 });
 
 it("reads a stream queue from its start, and resumes", options, async () => {
-  const { shell, channel, name, succeed } = await setUp();
+  const { shell, channel, name, own } = await setUp();
   await channel.queueDeclare(name("history"), { durable: true }, { "x-queue-type": "stream" });
   for (const order of ORDERS) await channel.basicPublish("", name("history"), order);
-  await succeed("history.jsonl");
+  await shell.succeed(own('mqb copy "$AMQP?queue=history" history.jsonl --drain'));
   expect(await shell.dir.read("history.jsonl")).toBe(`${ORDERS.join("\n")}\n`);
-  expect((await succeed("--resume")).stdout).toContain("copied 2 rows");
+  const resume = own(
+    `mqb copy "$AMQP?queue=history&stream_offset=1h" 'sqlite:history.db?table=history' --drain --resume`,
+  );
+  expect((await shell.succeed(resume)).stdout).toContain("copied 2 rows");
   await channel.basicPublish("", name("history"), '{"id":3,"country":"it"}');
-  expect((await succeed("--resume")).stdout).toContain("copied 1 row");
+  expect((await shell.succeed(resume)).stdout).toContain("copied 1 row");
 });
 
 it("fails for a misspelled name and for a message that reaches no queue", options, async () => {
@@ -148,7 +151,11 @@ it("sets properties and headers from the rows, and rejects an invalid one", opti
     "orders.jsonl",
     '{"id":5,"country":"de"}\n{"id":null,"country":"de"}\n{"id":256,"country":"fr"}\n',
   );
-  const { code, stderr } = await shell.run(own(command("priority=")));
+  const { code, stderr } = await shell.run(
+    own(
+      `mqb copy orders.jsonl "$AMQP?queue=orders"'&priority=\${payload:id}&expiration=60000&message_id=\${payload:country}&headers.country=\${payload:country}'`,
+    ),
+  );
   expect([code, stderr]).toEqual([1, expect.stringContaining('priority must be an integer from 0 to 255, not "256"')]);
   const common = { expiration: "60000", messageId: "de", headers: { country: "de" } };
   const properties = (await take("orders")).map((one) => one.properties);
@@ -170,7 +177,7 @@ it("restores saved messages to an exchange with their routing keys", options, as
 });
 
 it("moves only the matching messages, and none if a field is misspelled", options, async () => {
-  const { shell, channel, name, own, bodies, succeed } = await setUp();
+  const { shell, channel, name, own, bodies } = await setUp();
   for (const queue of ["orders", "history"]) await channel.queueDeclare(name(queue));
   const others = [ORDERS[1]!, '{"id":3}'];
   for (const body of [others[0]!, ORDERS[0]!, others[1]!]) await channel.basicPublish("", name("orders"), body);
@@ -180,7 +187,11 @@ it("moves only the matching messages, and none if a field is misspelled", option
   expect(misspelled).toMatchObject({ code: 1, stderr: expect.stringContaining("fields: id, country") });
   const size = async () => (await channel.queueDeclare(name("orders"))).messageCount;
   await expect.poll(size, { timeout: 60_000 }).toBe(3);
-  await succeed("--filter");
+  await shell.succeed(
+    own(
+      `mqb copy "$AMQP?queue=orders" "$AMQP?queue=history" --filter "country = 'de' AND meta.routing_key LIKE '%orders'"`,
+    ),
+  );
   expect(await bodies("history")).toEqual([ORDERS[0]]);
   await expect.poll(size, { timeout: 60_000 }).toBe(2);
   expect(await bodies("orders")).toEqual(others);

@@ -20,7 +20,7 @@ async function setUp(count: number) {
   for (let n = 1; n <= count; n++) await add(n);
   const shell = await createShell(urls);
   const named = (text: string) => text.replaceAll("stream=orders", `stream=${stream}`);
-  const succeed = (text: string) => shell.succeed(named(command(text)));
+  const succeed = (text: string) => shell.succeed(named(text));
   return { stream, redis, redis2, add, dir: shell.dir, succeed, run: (text: string) => shell.run(named(text)) };
 }
 
@@ -28,9 +28,9 @@ it("prints a stream from its start, and leaves no group behind", async () => {
   const { stream, redis, dir, succeed } = await setUp(7);
   const [all, last, edited] = await Promise.all([
     succeed('mqb copy "$REDIS?stream=orders" - --drain'),
-    succeed("--last 5"),
-    succeed("edit"),
-    succeed("start_from"),
+    succeed('mqb copy "$REDIS?stream=orders" - --last 5'),
+    succeed(`mqb copy "$REDIS?stream=orders"'|edit?set.entry=\${metadata:mqb.src.redis_stream_id}' - --last 1`),
+    succeed('mqb copy "$REDIS?stream=orders&start_from=2026-01-31T12:00:00Z" orders.csv --drain'),
   ]);
   expect(all.lines).toEqual([1, 2, 3, 4, 5, 6, 7].map(row));
   expect(all.stderr).toMatch(/^copied 7 rows/);
@@ -43,33 +43,35 @@ it("prints a stream from its start, and leaves no group behind", async () => {
 it("writes one field per member, and copies the entries unchanged", async () => {
   const { stream, redis, redis2, dir, succeed } = await setUp(1);
   await dir.write("orders.jsonl", '{"id":2,"name":"Ada"}\n{"name":"Grace"}\n');
-  await succeed('mqb copy orders.jsonl "$REDIS?stream=orders"');
+  await succeed(command('mqb copy orders.jsonl "$REDIS?stream=orders"'));
   const entries = await redis.xrange(stream, "-", "+");
   expect(entries.slice(1).map(([, fields]) => fields)).toEqual([
     ["id", "2", "name", "Ada", "mqb.json_fields", '["id"]'],
     ["name", "Grace"],
   ]);
-  await succeed("keep_entry_ids");
+  await succeed('mqb copy "$REDIS?stream=orders" "$REDIS2?stream=orders&keep_entry_ids=true" --drain');
   expect(await redis2.xrange(stream, "-", "+")).toEqual(entries);
 });
 
 it("consumes through a group that starts at the first entry, and says so", async () => {
   const { stream, redis, add, dir, succeed } = await setUp(2);
-  const first = await succeed("--resume");
+  const first = await succeed('mqb copy "$REDIS?stream=orders" - --drain --resume');
   expect(first.lines).toEqual([1, 2].map(row));
   expect(first.stderr).toMatch(/^note: .*acknowledges the entries .* consumer group/);
   await add(3);
-  expect((await succeed("--peek")).lines).toEqual([1, 2, 3].map(row));
-  await succeed("taken.jsonl");
+  expect((await succeed('mqb copy "$REDIS?stream=orders&group=export" - --peek')).lines).toEqual([1, 2, 3].map(row));
+  await succeed('mqb copy "$REDIS?stream=orders&group=export&delete_acked=true" taken.jsonl --drain');
   expect(await dir.read("taken.jsonl")).toBe(`${[1, 2, 3].map(row).join("\n")}\n`);
   expect(await redis.xlen(stream)).toBe(1);
-  expect((await succeed("--resume")).lines).toEqual([row(3)]);
+  expect((await succeed('mqb copy "$REDIS?stream=orders" - --drain --resume')).lines).toEqual([row(3)]);
 });
 
 it("takes the entry ids from a field, skips those that it has, and rejects an older one", async () => {
   const { stream, redis, dir, run } = await setUp(0);
   await dir.write("readings.jsonl", '{"ts":"5"}\n{"ts":"7-1"}\n{"ts":"5"}\n{"ts":"6"}\n');
-  expect(await run(command("id=${"))).toMatchObject({ code: 1, stderr: expect.stringContaining("newer than 6") });
+  expect(
+    await run(`mqb copy readings.jsonl "$REDIS?stream=orders"'&id=\${payload:ts}&headers.origin=import'`),
+  ).toMatchObject({ code: 1, stderr: expect.stringContaining("newer than 6") });
   expect(await redis.xrange(stream, "-", "+")).toEqual([
     ["5-0", ["ts", "5", "origin", "import"]],
     ["7-1", ["ts", "7-1", "origin", "import"]],
@@ -89,23 +91,25 @@ it("reads a range of times, given as ages or as times", async () => {
 
 it("appends to a list, reads it without changing it, and consumes it", async () => {
   const { stream: list, redis, dir, run } = await setUp(0);
-  const copy = (text: string, flags = "") => run(command(text).replace("=jobs", `=${list}`) + flags);
+  const copy = (text: string, flags = "") => run(text.replace("=jobs", `=${list}`) + flags);
   const rows = [1, 2, 1, 1, 3].map(row);
   await dir.write("orders.jsonl", `${rows.join("\n")}\n`);
-  await copy('orders.jsonl "$REDIS?list');
-  expect((await copy('list=jobs" -')).lines).toEqual(rows);
-  expect(await copy('list=jobs" -', " --limit 2")).toMatchObject({ code: 0, lines: rows.slice(0, 2) });
+  await copy('mqb copy orders.jsonl "$REDIS?list=jobs"');
+  expect((await copy('mqb copy "$REDIS?list=jobs" -')).lines).toEqual(rows);
+  expect(await copy('mqb copy "$REDIS?list=jobs" -', " --limit 2")).toMatchObject({ code: 0, lines: rows.slice(0, 2) });
   expect(await redis.lrange(list, 0, -1)).toEqual(rows);
-  expect(await copy("done.jsonl", " --batch-size 2")).toMatchObject({ code: 0 });
+  expect(
+    await copy('mqb copy "$REDIS?list=jobs&delete_acked=true" done.jsonl --drain', " --batch-size 2"),
+  ).toMatchObject({ code: 0 });
   expect([await dir.read("done.jsonl"), await redis.llen(list)]).toEqual([await dir.read("orders.jsonl"), 0]);
 });
 
 it("publishes to a channel, and subscribes to a pattern", async () => {
   const { stream: name, redis, dir, run } = await setUp(0);
   await dir.write("orders.jsonl", `${row(2)}\n`);
-  const subscriber = run(command("news.*").replace("news", name));
+  const subscriber = run(`mqb copy "$REDIS?channel=${name}.*" - --limit 2`);
   await eventually(async () => (await redis.publish(`${name}.a`, row(1))) > 0, "the subscription", 30_000);
-  await run(command("news.orders").replace("news", name));
+  await run(`mqb copy orders.jsonl "$REDIS?channel=${name}.orders"`);
   expect(await subscriber).toMatchObject({ code: 0, lines: [row(1), row(2)] });
 });
 
@@ -166,7 +170,7 @@ it("loads rows as hashes and strings, and leaves a key of another type unchanged
   await dir.write("people.csv", "id,name\n1,Ada\n2,Bob\n");
   const [hashes, strings, constant] = await Promise.all([
     run(command("hash=").replace("person:", key("person:"))),
-    run(command("value=").replace("name:", key("name:"))),
+    run(`mqb copy people.csv "$REDIS"'?key=${key("name:")}\${payload:id}&value=\${payload:name}'`),
     run(`mqb copy people.csv "$REDIS?key=${key("one")}"`),
   ]);
   expect(hashes).toMatchObject({ code: 1, stderr: expect.stringContaining("is not a hash") });

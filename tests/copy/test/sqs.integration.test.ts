@@ -26,7 +26,7 @@ async function setUp(endpoint: string, account: string) {
     const { Messages = [] } = await sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, ...names });
     return Messages.sort((a, b) => (a.Body! < b.Body! ? -1 : 1));
   }
-  const succeed = (text: string) => shell.succeed(command(text).replace(/(?<=\$SQS\/|sqs:\/\/|\d{12}:)/g, `${id}-`));
+  const succeed = (text: string) => shell.succeed(text.replace(/(?<=\$SQS\/|sqs:\/\/|\d{12}:)/g, `${id}-`));
   return { id, sqs, createQueue, take, succeed, shell };
 }
 
@@ -35,13 +35,16 @@ it("sends a file, and peeks, saves, restores and moves a dead-letter queue", opt
   const [orders, dead] = [await createQueue("orders"), await createQueue("orders-dlq")];
   const MessageAttributes = { attempt: { DataType: "Number", StringValue: "3" } };
   await sqs.sendMessage({ QueueUrl: dead, MessageBody: "failed", MessageAttributes });
-  const [peek] = await Promise.all([succeed("--peek"), succeed('mqb copy orders.jsonl "$SQS/orders"')]);
+  const [peek] = await Promise.all([
+    succeed('mqb copy "$SQS/orders-dlq" - --peek'),
+    succeed('mqb copy orders.jsonl "$SQS/orders"'),
+  ]);
   expect(peek.lines).toEqual(["failed"]);
-  expect((await succeed("file:saved.jsonl --drain")).stderr.split("\n")[0]).toContain(
+  expect((await succeed('mqb copy "$SQS/orders-dlq" file:saved.jsonl --drain')).stderr.split("\n")[0]).toContain(
     "deletes the messages from queue",
   );
-  await succeed("copy file:saved.jsonl");
-  await succeed('dlq" "$SQS/orders"');
+  await succeed('mqb copy file:saved.jsonl "$SQS/orders-dlq" --drain');
+  await succeed(command('dlq" "$SQS/orders"'));
   expect(await take(orders)).toMatchObject([
     { Body: "failed", MessageAttributes },
     ...ORDERS.map((Body) => ({ Body })),
@@ -52,7 +55,7 @@ it("sends a file, and peeks, saves, restores and moves a dead-letter queue", opt
 it("sends to a FIFO queue by its name", options, async () => {
   const { createQueue, take, succeed } = await setUp(serverUrl("ELASTICMQ"), "000000000000");
   const queue = await createQueue("orders.fifo", { FifoQueue: "true" });
-  await succeed("orders.fifo");
+  await succeed(command("orders.fifo"));
   expect((await take(queue)).map(({ Attributes }) => Attributes?.MessageGroupId)).toEqual(["a", "b"]);
 });
 
@@ -73,7 +76,7 @@ it("publishes to a topic by its ARN", options, async () => {
     Protocol: "sqs",
     Endpoint: arn("sqs", "subscriber"),
   });
-  await succeed("arn:aws:sns");
+  await succeed(command("arn:aws:sns"));
   expect((await take(queue)).map(({ Body }) => JSON.parse(Body!).Message).sort()).toEqual(ORDERS);
 });
 
@@ -92,7 +95,7 @@ it("delays messages, and sets their attributes", options, async () => {
   const { id, sqs, createQueue, take, succeed, shell } = await setUp(serverUrl("ELASTICMQ"), "000000000000");
   const QueueUrl = await createQueue("orders");
   await Promise.all([
-    succeed("delay_seconds="),
+    succeed(`mqb copy orders.jsonl "$SQS/orders"'?delay_seconds=900&headers.customer=\${payload:customer}'`),
     shell.succeed(`mqb copy orders.jsonl 'sqs://${id}-orders?headers.n=\${payload:id}'`),
   ]);
   expect((await take(QueueUrl)).map(({ MessageAttributes }) => MessageAttributes?.["n"]?.StringValue)).toEqual([
@@ -107,7 +110,7 @@ it("moves only the matching messages", options, async () => {
   const { sqs, createQueue, take, succeed } = await setUp(serverUrl("ELASTICMQ"), "000000000000");
   const [failed, retry] = [await createQueue("failed"), await createQueue("retry")];
   for (const MessageBody of ORDERS) await sqs.sendMessage({ QueueUrl: failed, MessageBody });
-  await succeed("--filter");
+  await succeed(`mqb copy "$SQS/failed" "$SQS/retry" --filter "customer = 'a'"`);
   expect(await take(retry)).toMatchObject([{ Body: ORDERS[0] }]);
   const { Attributes } = await sqs.getQueueAttributes({ QueueUrl: failed, AttributeNames: ["All"] });
   expect(Attributes).toMatchObject({ ApproximateNumberOfMessages: "1", ApproximateNumberOfMessagesNotVisible: "0" });
