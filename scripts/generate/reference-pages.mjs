@@ -80,7 +80,6 @@ function referenceIndex(plugins) {
 - [Database types](../types/README.md)
 - [The TypeScript API](api.md), and [what is stable](../stability.md)
 - [Compatibility with mq-bridge](../compatibility.md)
-- [HTTP in detail](http-details.md): statuses, limits, forwarding and streamed bodies
 
 ## Plugins
 
