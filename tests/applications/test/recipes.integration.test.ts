@@ -1,4 +1,4 @@
-// Runs the programs that the library guide and the NestJS and testing recipes show, against the built packages.
+// Runs the programs that the library guide links to, against the built packages.
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
