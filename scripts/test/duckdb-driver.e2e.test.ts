@@ -1,7 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { root } from "../workspace.mjs";
 import { AUTHOR_PACKAGES, ThirdPartyApp } from "./third-party-app.ts";
 
 /** Runs statements with DuckDB's own client, and prints the rows of the last one. */
@@ -68,7 +67,7 @@ describe("the DuckDB driver of the examples", () => {
   beforeAll(async () => {
     [driver, user] = [new ThirdPartyApp(), new ThirdPartyApp()];
     const packages = `${AUTHOR_PACKAGES} @mqb/sql`;
-    driver.copy(join(root, "examples/duckdb-driver"), ".");
+    await driver.followGuide("sql-driver.md");
     await driver.install(`--no-save ${packages}`);
     await driver.sh("npm pack");
     await user.sh("npm init -y");
@@ -88,15 +87,6 @@ describe("the DuckDB driver of the examples", () => {
     expect(source.split("\n").length).toBeLessThan(300);
     expect(new Set(source.match(/@mqb\/[\w/]+/g))).toEqual(new Set(["@mqb/sdk", "@mqb/sdk/tables", "@mqb/sql"]));
   });
-
-  it("can be built from its guide alone", async () => {
-    using reader = new ThirdPartyApp();
-    await reader.writeGuide("sql-driver.md");
-    await reader.sh(`ln -s "${driver.folder}/node_modules" .; npm run build`);
-
-    const { name, mqb, dependencies } = JSON.parse(driver.read("package.json"));
-    expect(JSON.parse(reader.read("package.json"))).toMatchObject({ name, mqb, dependencies });
-  }, 300_000);
 
   it("passes the conformance suite", async () => {
     expect(await driver.sh("npm test")).toMatch(/pass [1-9]\d+/);

@@ -18,10 +18,13 @@ it("mqb's packages require each other's exact version", () => {
   expect(new Set(ranges)).toEqual(new Set(["workspace:*"]));
 });
 
-it.each(["duckdb-driver", "order-service"])("the example %s accepts only compatible versions", (example) => {
-  const ranges = rangesOf(JSON.parse(read(`examples/${example}/package.json`)));
-  expect(new Set(ranges)).toEqual(new Set([`^${version.replace(/\d+$/, "0")}`]));
-});
+it.each(["acme-connector", "duckdb-driver", "order-service"])(
+  "the example %s accepts only compatible versions",
+  (example) => {
+    const ranges = rangesOf(JSON.parse(read(`examples/${example}/package.json`)));
+    expect(new Set(ranges)).toEqual(new Set([`^${version.replace(/\d+$/, "0")}`]));
+  },
+);
 
 it("the latest release in the changelog is the current version", () => {
   expect(/^## (\d.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);

@@ -15,21 +15,10 @@ export function readGuide(page: string): string {
 export class ThirdPartyApp implements Disposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "mqb-third-party-")));
 
-  /** Writes the JSON files of the connector guide. Every guide starts with them, and adapts them with npm. */
-  writeSettings(): void {
-    const settings = readGuide("connector.md").matchAll(/^```json (\S+)\n(.*?)^```$/gms);
-    for (const [, path, code] of settings) this.write(path!, code!);
-  }
-
-  /** Creates the package of a guide from its code blocks. */
-  async writeGuide(guide: string): Promise<void> {
-    const text = readGuide(guide);
-    this.writeSettings();
-
-    const sources = text.matchAll(/^```ts (?:templates|examples)\/[\w-]+\/(\S+)\n(.*?)^```$/gms);
-    for (const [, path, code] of sources) this.write(path!, code!);
-
-    for (const [command] of text.matchAll(/^npm pkg set .*/gm)) await this.sh(command);
+  /** Creates the package of a guide by running its first shell block, with this repository as the clone. */
+  async followGuide(guide: string): Promise<void> {
+    const [, commands] = /^```sh\n(.*?)^```$/ms.exec(readGuide(guide))!;
+    await this.sh(commands!.replaceAll("/path/to/clone", `"${root}"`));
   }
 
   /** Runs a shell command and returns its output. Throws if it fails. */

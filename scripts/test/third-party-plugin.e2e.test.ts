@@ -36,17 +36,15 @@ beforeAll(async () => {
   [connector, template] = [new ThirdPartyApp(), new ThirdPartyApp()];
   [middleware, app] = [new ThirdPartyApp(), new ThirdPartyApp()];
 
-  await connector.writeGuide("connector.md");
-  connector.copy(join(root, ACME_SERVER), "test/server.ts");
-  connector.copy(join(root, "examples/acme-connector/test/additions.test.ts"), "test/additions.test.ts");
+  await connector.followGuide("connector.md");
   await connector.install(`--no-save ${AUTHOR_PACKAGES}`);
   await connector.sh("npm pack");
 
   // The other packages need no further dependencies, so one installation is enough.
-  await middleware.writeGuide("middleware.md");
+  await middleware.followGuide("middleware.md");
   await middleware.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
 
-  template.writeSettings();
+  await template.sh(`cp "${root}"/examples/acme-connector/*.json .`);
   template.copy(join(root, "templates/connector/src"), "src");
   await template.sh("npm pkg set name=mqb-plugin-pigeonhole mqb.endpoints.0=pigeonhole mqb.schemes.0=pigeonhole");
   await template.sh(`ln -s "${connector.folder}/node_modules" .; npm pack`);
@@ -61,7 +59,7 @@ afterAll(() => {
   for (const project of [connector, template, middleware, app]) project[Symbol.dispose]();
 });
 
-describe("plugins built outside the repository from the code blocks of the guides", () => {
+describe("plugins built outside the repository by following the guides", () => {
   it("the connector passes the conformance suite", async () => {
     expect(await connector.sh("npm test")).toMatch(/Tests +[1-9]\d+ passed/);
   }, 300_000);
@@ -70,12 +68,12 @@ describe("plugins built outside the repository from the code blocks of the guide
     const { startServer } = await import(join(root, ACME_SERVER));
     const { host, port } = (await startServer()).address;
     const commands = readGuide("connector.md").match(/^(?:echo hello \| )?npx mqb copy .*/gm)!;
-    expect(commands).toHaveLength(5);
+    expect(commands).toHaveLength(4);
 
     const local = commands.map((command) => command.replaceAll("localhost:7000", `${host}:${port}`));
     for (const [project, steps] of [
-      [connector, local.slice(0, 3)],
-      [app, local.slice(3)],
+      [connector, local.slice(0, 2)],
+      [app, local.slice(2)],
     ] as const) {
       expect(await project.sh(steps.join("\n"))).toMatch(/^hello$/m);
       expect(await project.sh(steps.at(-1)!)).not.toMatch(/^hello$/m);
@@ -103,11 +101,10 @@ describe("plugins built outside the repository from the code blocks of the guide
     onTestFinished(() => void server.close());
     await once(server, "listening");
 
-    const page = readFileSync(join(root, "docs/extend/cursor-source.md"), "utf8");
-    const [code = "", commands = ""] = Array.from(page.matchAll(/^```.*?\n(.*?)\n```/gms), ([, block]) => block);
+    const [commands = ""] = /^echo 'routes: .*\n.*feed\.mjs$/m.exec(readGuide("connector.md")) ?? [];
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const run = `${commands.replace("localhost:8080", address)} --no-metrics`;
-    connector.write("feed.mjs", code);
+    connector.copy(join(root, "examples/quick-start/feed.mjs"), "feed.mjs");
 
     await connector.sh(run);
     events.push({ id: 3 });

@@ -1,4 +1,4 @@
-// Tests the claims of the guide that the conformance suite on the page does not cover.
+// Tests the features of the connector that the conformance suite does not cover.
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { batchOf, Message } from "@mqb/sdk";
