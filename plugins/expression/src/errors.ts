@@ -1,7 +1,9 @@
+import { isValidJson } from "@mqb/json";
 import { defineErrors, errorRow } from "@mqb/sdk";
 
 /** Number of characters of a long expression that are shown around the error. */
 const CONTEXT_LENGTH = 160;
+const HEAD_BYTES = 64;
 
 /** Evaluation errors never contain message values. */
 export const expressionErrors = defineErrors("MQB_EXPRESSION", {
@@ -30,9 +32,9 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
     kind: "permanent",
     message: (p) => p.reason,
   }),
-  NOT_AN_OBJECT: errorRow<Record<string, never>>({
+  NOT_AN_OBJECT: errorRow<{ what: string }>({
     kind: "permanent",
-    message: () => "the expression requires a structured JSON object as payload",
+    message: (p) => `the expression requires a JSON object, but the payload is ${p.what}`,
   }),
   NOT_A_BOOLEAN: errorRow<{ type: string }>({
     kind: "permanent",
@@ -43,6 +45,17 @@ export const expressionErrors = defineErrors("MQB_EXPRESSION", {
     message: (p) => `the expression took more than ${p.limit} steps for one message`,
   }),
 });
+
+/** Creates the error for a payload without fields. The remedy is in the message, because a wrapping error has its own hint. */
+export function notAnObject(payload: Uint8Array): Error {
+  if (payload.length === 0) return expressionErrors.NOT_AN_OBJECT({ what: "empty" });
+
+  const isArray = /^\s*\[/.test(String.fromCharCode(...payload.subarray(0, HEAD_BYTES))) && isValidJson(payload);
+  const what = isArray
+    ? "an array; put it in a field with an earlier step, `transform: { mapping: { rows: $ } }`, or read each item with `split`"
+    : "not one; put it in a field with an earlier step, `edit: { wrap: text }`";
+  return expressionErrors.NOT_AN_OBJECT({ what });
+}
 
 /** Creates an evaluation error. */
 export function evaluationError(reason: string): Error {

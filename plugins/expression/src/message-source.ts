@@ -14,7 +14,7 @@ import type { MessageBatch } from "@mqb/sdk";
 import { isSlabUtf8 } from "@mqb/sdk/unstable";
 import type { Fields } from "./compile/fields.ts";
 import type { Source } from "./compile/frame.ts";
-import { evaluationError, expressionErrors } from "./errors.ts";
+import { evaluationError, notAnObject } from "./errors.ts";
 import { readNumberText } from "./number/text.ts";
 import { fromJson, type Value } from "./value.ts";
 
@@ -73,7 +73,7 @@ export class MessageSource implements Source {
     if (!this.#hasFields) {
       if (!this.#requiresObject) return;
       const payload = this.#batch.payload(index);
-      throw framingError(payload) ?? depthError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
+      throw framingError(payload) ?? depthError(payload) ?? notAnObject(payload);
     }
     this.located.at(index);
   }
@@ -173,5 +173,5 @@ function checkUtf8(bytes: Uint8Array): Uint8Array {
 function parseObject(payload: Uint8Array): JsonObject {
   const value = isUtf8(payload) ? parseJson(payload) : undefined;
   if (isJsonObject(value)) return value;
-  throw framingError(payload) ?? expressionErrors.NOT_AN_OBJECT({});
+  throw framingError(payload) ?? notAnObject(payload);
 }

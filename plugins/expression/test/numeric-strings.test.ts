@@ -2,7 +2,7 @@ import { batchOf, Message } from "@mqb/core/plugin";
 import expression from "@mqb/expression";
 import { expect, test } from "vitest";
 
-const { predicate } = expression.services!.expressions!;
+const { evaluator, predicate } = expression.services!.expressions!;
 
 function failure(source: string, payload: string, metadata?: Record<string, string>): unknown {
   const message = new Message(payload, metadata && new Map(Object.entries(metadata)));
@@ -34,6 +34,37 @@ test("the suggested fix works", () => {
   expect([...predicate("number(amount) > number(limit)").test(batchOf([new Message(row)])).matched]).toEqual([0]);
 });
 
-test("other type errors are unchanged", () => {
-  expect(failure("active > 1", '{"active":true}')).toMatchObject({ message: "Compare: unsupported type" });
+const NO_MATCH = "extract() found no match, or no such group; give a default, as in (extract(…)[1] ?? '')";
+
+test.each([
+  ["active > 1", "> takes two numbers or two dates, but got a bool and a number"],
+  [
+    "text + extract(text, 'x(.)')[1] == ''",
+    `+ takes two numbers or two strings, but got a string and null: ${NO_MATCH}`,
+  ],
+  [
+    "extract(text, 'x') + text == ''",
+    `+ takes two numbers or two strings, but got an empty array and a string: ${NO_MATCH}`,
+  ],
+  [
+    "len([2 * no]) > 0",
+    "* takes numbers, but got a number and null: no is null or missing; give a default, as in (no ?? …)",
+  ],
+  ["text in active", expect.stringMatching(/^in takes .*, but got a string and a bool$/)],
+  ["not text", "not takes true or false, but got a string"],
+  ["-text == 1", "- takes a number, but got a string"],
+  ["text and active", "a condition must be true or false, but got a string"],
+  ["some([text], #)", "a condition must be true or false, but got a string"],
+  ["some(text, true)", "a function over items takes an array or a range of numbers, but got a string"],
+  ["active[0:1] == ''", "a slice takes a string or an array, but got a bool"],
+  ["1 in [text..2]", "a range takes two numbers or two dates, but got a string and a number"],
+  ["text.year() == 1", ".year() takes a date, such as d(…), but got a string"],
+])("%s names the types that it takes and got, but no value", (source, message) => {
+  const payload = new Message('{"active":true,"text":"s3cr3t","no":null}');
+  expect(() => evaluator(source).evaluate(payload)).toThrow(expect.objectContaining({ message }));
+});
+
+test("the suggested default replaces a missing match", () => {
+  const result = evaluator("'id ' + (extract(text, 'x(.)')[1] ?? '')").evaluate(new Message('{"text":"a"}'));
+  expect(Buffer.from(result).toString()).toBe('"id "');
 });

@@ -3,7 +3,7 @@ import { describeError, EMPTY_BATCH, isMqbError, Message, type MessageBatch } fr
 import type { ByteSink, Evaluator, ExpressionCompiler } from "@mqb/sdk/unstable";
 import { describeLimit, type Failure, parseFailure } from "./failure.ts";
 
-const NOT_AN_OBJECT = "expression requires a structured JSON object payload";
+const NOT_AN_OBJECT = "the expression requires a JSON object, but the payload is not one";
 
 /** Computes documents from messages. */
 export class ExpressionStage {
@@ -54,7 +54,7 @@ export class ExpressionStage {
 
   private failedWith(error: unknown, payload: Uint8Array): undefined {
     if (isLimitError(error)) return this.fail(payload, describeLimit(error));
-    return this.fail(payload, isNotAnObjectError(error) ? NOT_AN_OBJECT : describeError(error));
+    return this.fail(payload, describeError(error));
   }
 
   private fail(payload: Uint8Array, text: string): undefined {

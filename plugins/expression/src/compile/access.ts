@@ -1,6 +1,6 @@
 import { evaluationError } from "../errors.ts";
 import { isList, isNumber, isObject, type Value } from "../value.ts";
-import { unsupported } from "./operators.ts";
+import { wrongType } from "./operators.ts";
 
 /** `target[key]`. Returns null for a missing member or a scalar. */
 export function member(target: Value, key: Value): Value {
@@ -13,7 +13,7 @@ export function member(target: Value, key: Value): Value {
 export function slice(target: Value, from: Value | undefined, to: Value | undefined): Value {
   const start = from === undefined ? 0 : toIndex(from, "Slice");
   if (isList(target)) return target.slice(start, sliceEnd(start, to, target.length));
-  if (typeof target !== "string") throw unsupported("Slice");
+  if (typeof target !== "string") throw wrongType("a slice takes a string or an array", target);
   const bytes = Buffer.from(target);
   const end = sliceEnd(start, to, bytes.length);
   if (splitsCharacter(bytes, start) || splitsCharacter(bytes, end))

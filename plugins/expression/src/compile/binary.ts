@@ -7,7 +7,7 @@ import { chainOf } from "./fields.ts";
 import type { Code, Frame } from "./frame.ts";
 import { asNumber, isTime, lenientOperator } from "./lenient.ts";
 import { withOperandErrors } from "./operand-errors.ts";
-import { OPERATORS, unsupported } from "./operators.ts";
+import { OPERATORS, wrongType } from "./operators.ts";
 
 const COMPARISONS = new Set(["==", "!=", "<", ">", "<=", ">="]);
 
@@ -85,7 +85,7 @@ export function withDefault(code: Code, fallback: Code): Code {
 
 export function expectBoolean(value: Value): boolean {
   if (typeof value === "boolean") return value;
-  throw unsupported("JumpIfFalse");
+  throw wrongType("a condition must be true or false", value);
 }
 
 export function isFieldAccess(node: Node): boolean {

@@ -22,7 +22,7 @@ import { asBoolean, asTruth, spellsValue } from "./lenient.ts";
 import { elementsOf, LOOPS } from "./loops.ts";
 import { ComputedOperand, LiteralOperand, mergeWriter, type Operand, PayloadOperand } from "./merge-writer.ts";
 import { fieldName } from "./operand-errors.ts";
-import { OPERATORS, unsupported } from "./operators.ts";
+import { OPERATORS, wrongType } from "./operators.ts";
 import {
   fieldWriter,
   type LiteralMember,
@@ -266,14 +266,14 @@ class Compiler {
       return (frame) => {
         const value = of(frame);
         if (typeof value === "boolean") return !value;
-        throw unsupported("Not");
+        throw wrongType("not takes true or false", value);
       };
     }
     const sign = operator === "-" ? negate : (value: Parameters<typeof negate>[0]): Value => value;
     return (frame) => {
       const value = of(frame);
       if (isNumber(value)) return sign(value);
-      throw unsupported("Negate");
+      throw wrongType(`${operator} takes a number`, value);
     };
   }
 
@@ -380,7 +380,7 @@ class Compiler {
     const call = "prepare" in definition ? this.specialize(() => definition.prepare(site), at) : definition.call;
     return (frame) => {
       const value = of(frame);
-      if (!(value instanceof Moment)) throw unsupported(name);
+      if (!(value instanceof Moment)) throw wrongType(`.${name}() takes a date, such as d(…)`, value);
       return call(
         value,
         codes.map((code) => code(frame)),
@@ -451,7 +451,7 @@ function metadata(path: readonly (string | number)[]): Code {
 function interval(from: Value, to: Value, closed: readonly [boolean, boolean]): Value {
   if (isNumber(from) && isNumber(to)) return new Interval(from, to, closed);
   if (from instanceof Moment && to instanceof Moment) return new Interval(from, to, closed);
-  throw unsupported("Interval");
+  throw wrongType("a range takes two numbers or two dates", from, to);
 }
 
 function isRoot(node: Node): boolean {

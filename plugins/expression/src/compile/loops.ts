@@ -2,7 +2,7 @@ import { Decimal } from "@mqb/json";
 import { roundTo, toDouble } from "../number/arithmetic.ts";
 import { Interval, isList, type Value } from "../value.ts";
 import type { Code, Frame } from "./frame.ts";
-import { unsupported } from "./operators.ts";
+import { wrongType } from "./operators.ts";
 
 type Loop = (items: readonly Value[], body: Code, frame: Frame) => Value;
 
@@ -24,7 +24,8 @@ export const LOOPS: Readonly<Record<string, Loop>> = {
 /** Returns the elements of an array, or the integers of a range. */
 export function elementsOf(value: Value, frame: Frame): readonly Value[] {
   if (isList(value)) return value;
-  if (!(value instanceof Interval) || !value.isNumeric()) throw unsupported("Begin");
+  if (!(value instanceof Interval) || !value.isNumeric())
+    throw wrongType("a function over items takes an array or a range of numbers", value);
   const first = Math.trunc(toDouble(value.from)) + (value.closed[0] ? 0 : 1);
   const last = toDouble(roundTo(value.to, 0, "trunc")) - (value.closed[1] || value.to instanceof Decimal ? 0 : 1);
   const count = Math.max(0, Math.floor(last) - first + 1);
@@ -44,5 +45,5 @@ function evaluateWith(item: Value, body: Code, frame: Frame): Value {
 function matches(item: Value, body: Code, frame: Frame): boolean {
   const value = evaluateWith(item, body, frame);
   if (typeof value === "boolean") return value;
-  throw unsupported("JumpIfFalse");
+  throw wrongType("a condition must be true or false", value);
 }

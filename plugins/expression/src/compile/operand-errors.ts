@@ -2,10 +2,10 @@ import { formatPath } from "@mqb/json";
 import { notADate } from "../dates/create.ts";
 import { evaluationError, isUnreadableValue, unreadableValue } from "../errors.ts";
 import type { Node } from "../syntax/tree.ts";
-import { isNumber, type Value } from "../value.ts";
+import { isList, isNumber, type Value } from "../value.ts";
 import { chainOf } from "./fields.ts";
 import { isTime } from "./lenient.ts";
-import type { Operator } from "./operators.ts";
+import { isWrongType, type Operator } from "./operators.ts";
 
 /** A binary operator and its operand nodes. */
 interface Operands {
@@ -18,14 +18,15 @@ interface Operands {
   readonly readsTimes?: boolean;
 }
 
-/** Wraps an operator so that type errors name the string operands and suggest a fix, without revealing values. */
+/** Wraps an operator so that type errors name the operands and suggest a fix, without revealing values. */
 export function withOperandErrors(compute: Operator, operands: Operands): Operator {
   return (left, right) => {
     try {
       return compute(left, right);
     } catch (error) {
       if (isUnreadableValue(error)) throw error;
-      throw timeOperandError(operands, left, right) ?? stringOperandError(operands, left, right) ?? error;
+      const specific = timeOperandError(operands, left, right) ?? stringOperandError(operands, left, right);
+      throw specific ?? withEmptyOperand(error, operands, left, right);
     }
   };
 }
@@ -57,6 +58,22 @@ function stringOperandError({ operator, left, right, asNumbers }: Operands, a: V
   return create(
     `${names} ${predicate}, and ${operator} takes numbers: write ${converted.join(` ${operator} `)}${dates}`,
   );
+}
+
+/** Adds to a type error which operand has no value, because its type alone does not show where to look. */
+function withEmptyOperand(error: unknown, { left, right }: Operands, a: Value, b: Value): unknown {
+  const cause = isWrongType(error) && (whyEmpty(left, a) ?? whyEmpty(right, b));
+  return cause ? evaluationError(`${error.message}: ${cause}`) : error;
+}
+
+function whyEmpty(node: Node, value: Value): string | undefined {
+  const origin = node.type === "member" ? node.of : node;
+  const isEmpty = value === null || (isList(value) && value.length === 0);
+  if (isEmpty && origin.type === "call" && origin.name === "extract")
+    return "extract() found no match, or no such group; give a default, as in (extract(…)[1] ?? '')";
+
+  const name = value === null ? fieldName(node) : undefined;
+  return name && `${name} is null or missing; give a default, as in (${name} ?? …)`;
 }
 
 /** Returns a name such as `order.amount`, or `…` for a computed operand. */

@@ -1,7 +1,7 @@
 import { Moment } from "../dates/moment.ts";
 import { evaluationError } from "../errors.ts";
 import { add, compare, divide, modulo, multiply, power, subtract } from "../number/arithmetic.ts";
-import { Interval, isEqual, isList, isNumber, isObject, type Value } from "../value.ts";
+import { Interval, isEqual, isList, isNumber, isObject, typeName, type Value } from "../value.ts";
 
 export type Operator = (left: Value, right: Value) => Value;
 
@@ -9,41 +9,59 @@ export type Operator = (left: Value, right: Value) => Value;
 export const OPERATORS: Readonly<Record<string, Operator>> = {
   "==": isEqual,
   "!=": (left, right) => !isEqual(left, right),
-  "<": (left, right) => order(left, right) < 0,
-  ">": (left, right) => order(left, right) > 0,
-  "<=": (left, right) => order(left, right) <= 0,
-  ">=": (left, right) => order(left, right) >= 0,
+  "<": (left, right) => order(left, right, "<") < 0,
+  ">": (left, right) => order(left, right, ">") > 0,
+  "<=": (left, right) => order(left, right, "<=") <= 0,
+  ">=": (left, right) => order(left, right, ">=") >= 0,
   in: isIn,
   "not in": (left, right) => !isIn(left, right),
   "+": plus,
-  "-": arithmetic("Subtract", subtract),
-  "*": arithmetic("Multiply", multiply),
-  "/": arithmetic("Divide", divide),
-  "%": arithmetic("Modulo", modulo),
-  "^": arithmetic("Exponent", power),
+  "-": arithmetic("-", subtract),
+  "*": arithmetic("*", multiply),
+  "/": arithmetic("/", divide),
+  "%": arithmetic("%", modulo),
+  "^": arithmetic("^", power),
 };
 
-export function unsupported(operation: string): Error {
-  return evaluationError(`${operation}: unsupported type`);
+const WRONG_TYPE = Symbol("wrong type");
+
+/**
+ * Creates the error for values of the wrong type. It names their types, but never the values.
+ * @param rule What the operation accepts, such as `- takes numbers`.
+ */
+export function wrongType(rule: string, ...values: Value[]): Error {
+  const error = evaluationError(`${rule}, but got ${values.map(describeType).join(" and ")}`);
+  return Object.defineProperty(error, WRONG_TYPE, { value: true });
 }
 
-function arithmetic(operation: string, compute: (a: never, b: never) => Value): Operator {
+export function isWrongType(error: unknown): error is Error {
+  return error instanceof Error && WRONG_TYPE in error;
+}
+
+function describeType(value: Value): string {
+  if (value === null) return "null";
+  if (isList(value) && value.length === 0) return "an empty array";
+  const name = typeName(value);
+  return `${/^[aeiou]/.test(name) ? "an" : "a"} ${name}`;
+}
+
+function arithmetic(operator: string, compute: (a: never, b: never) => Value): Operator {
   return (left, right) => {
     if (isNumber(left) && isNumber(right)) return compute(left as never, right as never);
-    throw unsupported(operation);
+    throw wrongType(`${operator} takes numbers`, left, right);
   };
 }
 
 function plus(left: Value, right: Value): Value {
   if (typeof left === "string" && typeof right === "string") return left + right;
   if (isNumber(left) && isNumber(right)) return add(left, right);
-  throw unsupported("Add");
+  throw wrongType("+ takes two numbers or two strings", left, right);
 }
 
-export function order(left: Value, right: Value): number {
+function order(left: Value, right: Value, operator = "in"): number {
   if (isNumber(left) && isNumber(right)) return compare(left, right);
   if (left instanceof Moment && right instanceof Moment) return left.compare(right);
-  throw unsupported("Compare");
+  throw wrongType(`${operator} takes two numbers or two dates`, left, right);
 }
 
 function isIn(value: Value, container: Value): boolean {
@@ -53,5 +71,9 @@ function isIn(value: Value, container: Value): boolean {
     return (low > 0 || (low === 0 && container.closed[0])) && (high < 0 || (high === 0 && container.closed[1]));
   }
   if (isObject(container) && typeof value === "string") return container.has(value);
-  throw unsupported("In");
+  throw wrongType(
+    "in takes a value and an array, a number or date and a range, or a string and an object",
+    value,
+    container,
+  );
 }
