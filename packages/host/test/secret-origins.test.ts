@@ -106,3 +106,32 @@ describe("a submitted draft", () => {
     expect(problems.length).toBeLessThanOrEqual(101);
   });
 });
+
+describe("the address of an OAuth2 token endpoint", () => {
+  const environment = { API: "https://api.example/v1", PART: "hidden-part", OWN: "hidden-secret" };
+
+  async function shown(token_url: string, text: string): Promise<string> {
+    const { path: cwd, remove } = scratchFolder();
+    onTestFinished(remove);
+    const input = {
+      download: { url: "${API}/products", oauth2: { token_url, client_id: "c", client_secret: "${OWN}" } },
+    };
+    writeFileSync(join(cwd, "config.yml"), JSON.stringify({ routes: { r: { input, output: { null: null } } } }));
+
+    const host = createHost({ installation, cwd, environment });
+    await host.execute(operations.check, {});
+    return host.reportError(new Error(text)).message;
+  }
+
+  it("is no secret, and neither is the variable that it shares with the API", async () => {
+    const urls = "https://api.example/v1/products https://api.example/v1/token";
+    expect(await shown("${API}/token", `${urls} hidden-secret`)).toBe(`${urls} ***`);
+  });
+
+  it.each(["${API}/token?k=${PART}", "https://me:${PART}@id.example/token", "${PART}"])(
+    "is secret as %s",
+    async (url) => {
+      expect(await shown(url, "it is hidden-part")).toBe("it is ***");
+    },
+  );
+});

@@ -2,7 +2,7 @@ import { isMap } from "@mqb/core/plugin";
 import { unmarkText } from "../document/verbatim.ts";
 import { decode } from "../uri/encoding.ts";
 import { base64Forms, escapedMasker, MIN_BASE64_SECRET_LENGTH, maskBase64 } from "./forms.ts";
-import { isFieldTemplate, isSecretName, isSecretPair, secretText } from "./secret-names.ts";
+import { isFieldTemplate, isSecretName, isSecretOption, isSecretPair, secretText } from "./secret-names.ts";
 import { nonStandardParams, redactUri } from "./uri.ts";
 import { nonStandardPasswords, userInfos } from "./user-info.ts";
 
@@ -30,7 +30,8 @@ const KEY_MAP = "encryption";
 /** These options hold ordinary words, such as `stripe` or `sha256`. */
 const SIGNATURE_FORMAT = /^webhook_signature\.(?:scheme|header|algorithm|encoding|tolerance_ms)$/;
 
-export function createRedactor(): Redactor {
+/** @param maskOwn Masks the secrets that only the caller knows. It runs first. */
+export function createRedactor(maskOwn?: (text: string) => string): Redactor {
   const secrets = new Map<string, Masker>();
   let deferred: (() => readonly string[])[] = [];
   let ordered: readonly Masker[] | undefined = [];
@@ -52,7 +53,7 @@ export function createRedactor(): Redactor {
     resolveDeferred();
     // Longest first, because one secret may contain another.
     ordered ??= [...secrets].sort(([a], [b]) => b.length - a.length).map(([, masker]) => masker);
-    let redacted = text;
+    let redacted = maskOwn?.(text) ?? text;
     for (const mask of ordered) redacted = mask(redacted);
     return redactUri(redacted);
   };
@@ -98,7 +99,7 @@ function secretsIn(value: unknown, name: string): string[] {
       ...members.flatMap(([key, member]) => secretsIn(member, inherited ?? key)),
     ];
   }
-  const secret = isSecretName(name) || name === KEY_MAP ? secretText(value, name) : undefined;
+  const secret = isSecretOption(name, value) || name === KEY_MAP ? secretText(value, name) : undefined;
   const inUrls = typeof value === "string" && /:\/\/|\?/.test(value) ? secretsInUrls(value) : [];
   return secret === undefined ? inUrls : [secret, ...inUrls];
 }

@@ -14,6 +14,18 @@ export function isSecretVariable(name: string): boolean {
   return (isSecretName(name) || SECRET_VARIABLE.test(name)) && !PUBLIC_VARIABLE.test(name);
 }
 
+/**
+ * Whether an option's value is secret. The address of an OAuth2 token endpoint is not, unless it has a login or a query. It often
+ * starts with the same variable as the URL of the API, which would otherwise be masked everywhere.
+ */
+export function isSecretOption(name: string, value: unknown): boolean {
+  const isTokenEndpoint = TOKEN_URL.test(name) && typeof value === "string" && PLAIN_URL.test(value);
+  return isSecretName(name) && !isTokenEndpoint;
+}
+
+const TOKEN_URL = /(?:^|\.)token[._](?:endpoint\.)?url$/;
+const PLAIN_URL = /^https?:\/\/[^@?#]*$/i;
+
 /** Whether a value only names a part of the message, such as `${payload:id}`. It is no secret, whatever its option is called. */
 export function isFieldTemplate(value: string): boolean {
   return /^(?:\$\{(?:payload|metadata|message|header):[\w.-]+\}[-_:/'`),;.]{0,3})+$/.test(value);

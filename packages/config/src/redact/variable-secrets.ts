@@ -2,7 +2,7 @@ import { isMap } from "@mqb/core/plugin";
 import { entriesOf, type SourceNode } from "../document/source-map.ts";
 import type { Environment } from "../document/substitute.ts";
 import { decode } from "../uri/encoding.ts";
-import { isSecretName, isSecretPair, isSecretVariable } from "./secret-names.ts";
+import { isSecretOption, isSecretPair, isSecretVariable } from "./secret-names.ts";
 import { passwordsIn } from "./uri.ts";
 
 /**
@@ -26,7 +26,7 @@ export function variableSecrets(document: unknown, root: SourceNode, environment
     if (typeof value === "string" && sourceNode.substitution)
       collect(value, sourceNode.substitution.variables, isSecret);
     for (const [key, item] of entriesOf(value)) {
-      const isSecretMember = typeof key === "string" ? isSecretName(key) : key === 1 && isSecretPair(value);
+      const isSecretMember = typeof key === "string" ? isSecretOption(key, item) : key === 1 && isSecretPair(value);
       walk(item, sourceNode.children.get(key), isSecret || isSecretMember);
     }
   };
