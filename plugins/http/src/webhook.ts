@@ -62,6 +62,11 @@ export type SignatureCheck = (
 
 const TOLERANCE_MS = 300_000;
 
+const MISSING = "Missing signature";
+const MALFORMED = "Malformed signature";
+const TOO_OLD = "Signature is too old";
+const INVALID = "Invalid signature";
+
 /**
  * The headers in which other senders sign the body alone, as GitHub does, so that accepting them all lets no one else sign.
  * A scheme with a timestamp must be named: its signed text could be replayed as a body at any time.
@@ -79,8 +84,8 @@ const BODY_SIGNATURES: readonly string[] = [
 function missingSignature(headerOf: (name: string) => string | undefined): string {
   const [name, scheme] = Object.entries(SCHEMES).find(([, { header }]) => headerOf(header) !== undefined) ?? [];
   const header = scheme?.header ?? BODY_SIGNATURES.find((one) => headerOf(one) !== undefined);
-  if (header === undefined) return "Missing signature";
-  return `Missing signature: ${header} needs ${name ? `hmac_scheme=${name}` : `hmac_header=${header}`}`;
+  if (header === undefined) return MISSING;
+  return `${MISSING}: ${header} needs ${name ? `hmac_scheme=${name}` : `hmac_header=${header}`}`;
 }
 
 /** Creates a constant-time signature check. */
@@ -90,18 +95,37 @@ export function signatureCheck(config: SignatureConfig): SignatureCheck {
   const others = config.scheme == null && config.header == null ? BODY_SIGNATURES : [];
   return (body, headerOf, now) => {
     const header = [options.header, ...others].find((name) => headerOf(name) !== undefined);
-    if (header === undefined) return config.header == null ? missingSignature(headerOf) : "Missing signature";
+    if (header === undefined) return config.header == null ? missingSignature(headerOf) : MISSING;
     const parsed = (header === options.header ? scheme : SCHEMES.plain).read(headerOf(header)!, headerOf, options);
-    if (!parsed) return "Malformed signature";
-    if (parsed.seconds !== undefined && Math.abs(now - parsed.seconds * 1000) > tolerance)
-      return "Signature is too old";
+    if (!parsed) return MALFORMED;
+    if (parsed.seconds !== undefined && Math.abs(now - parsed.seconds * 1000) > tolerance) return TOO_OLD;
     let matches = false;
     for (const secret of secrets) {
       const expected = hmac(options, parsed.key(secret), parsed.prefix, body);
       for (const signature of parsed.signatures) matches = timingSafeEqual(signature, expected) || matches;
     }
-    return matches ? undefined : "Invalid signature";
+    return matches ? undefined : INVALID;
   };
+}
+
+/** Returns what the operator can do about a result of `signatureCheck`. It never suggests a setting that `config` already has. */
+export function signatureRemedy(config: SignatureConfig, problem: string): string {
+  const { header, algorithm } = resolve(config).options;
+  const inConfiguration = "(webhook_signature in a configuration)";
+
+  if (problem === TOO_OLD) {
+    const tolerance = config.tolerance_ms ?? TOLERANCE_MS;
+    return `check the clocks of both machines, or raise hmac_tolerance_ms above ${tolerance} ${inConfiguration}`;
+  }
+  if (problem === INVALID) return "check the secret, and that no proxy changes the body";
+  if (problem === MALFORMED)
+    return `check the sender's format: this listener expects ${schemeName(config)} with ${algorithm} ${inConfiguration}`;
+
+  // The problem itself names the option for the header that the request has.
+  if (problem !== MISSING) return `set that option ${inConfiguration}`;
+  if (config.scheme != null || config.header != null)
+    return `check that the sender signs its requests, and that no proxy removes the header ${header}`;
+  return `check that the sender signs its requests, and name its header with hmac_header=NAME ${inConfiguration}`;
 }
 
 export type Signer = (body: Uint8Array, id: string, now: number) => [name: string, value: string][];
@@ -112,8 +136,12 @@ export function signer(config: SignatureConfig): Signer {
   return (body, id, now) => scheme.sign(body, secrets[0]!, id, Math.floor(now / 1000), options);
 }
 
+function schemeName({ scheme, header }: SignatureConfig): keyof typeof SCHEMES {
+  return scheme ?? (header == null ? "github" : "plain");
+}
+
 function resolve(config: SignatureConfig): { scheme: Scheme; options: Options; secrets: readonly string[] } {
-  const scheme = SCHEMES[config.scheme ?? (config.header == null ? "github" : "plain")];
+  const scheme = SCHEMES[schemeName(config)];
   const algorithm = config.algorithm ?? "sha256";
   const usual = scheme === github && algorithm === "sha1" ? "x-hub-signature" : scheme.header;
   const options = { header: config.header?.toLowerCase() ?? usual, algorithm, encoding: config.encoding ?? undefined };

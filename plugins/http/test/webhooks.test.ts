@@ -12,6 +12,28 @@ function listenInto(publisher: CollectingPublisher, input = {}, middlewares: unk
 const SECRET = "It's a Secret to Everybody";
 const hex = (secret: string, text: string): string => createHmac("sha256", secret).update(text).digest("hex");
 
+describe("the warning about a rejected signature", () => {
+  const STRIPE = { "stripe-signature": `t=1,v1=${hex(SECRET, "1.{}")}` };
+
+  it.each([
+    ["stripe", {}, "no proxy removes the header stripe-signature"],
+    ["stripe", STRIPE, "check the clocks of both machines, or raise hmac_tolerance_ms above 300000"],
+    ["standard", { "webhook-signature": "v1," }, "this listener expects standard with sha256"],
+    ["github", { "x-hub-signature-256": `sha256=${hex("other", "{}")}` }, "check the secret"],
+    ["stripe", { "x-slack-signature": "v0=" }, "needs hmac_scheme=slack"],
+    [undefined, STRIPE, "needs hmac_scheme=stripe"],
+    [undefined, {}, "name its header with hmac_header=NAME"],
+  ])("with the scheme %s and the headers %j says: %s", async (scheme, headers, remedy) => {
+    await using server = await listenInto(new CollectingPublisher(), { webhook_signature: { scheme, secret: SECRET } });
+    expect(await sendRequest(server.url, { headers, body: "{}" })).toMatchObject({ status: 401 });
+
+    const logged = server.log.text();
+    expect(logged).toContain(remedy);
+    expect(logged).not.toContain(`hmac_scheme=${scheme}`);
+    expect(logged).not.toContain(SECRET);
+  });
+});
+
 describe("a signed request", () => {
   it("is verified with the GitHub scheme, and gets 401 otherwise", async () => {
     const publisher = new CollectingPublisher();
@@ -31,7 +53,7 @@ describe("a signed request", () => {
     });
     expect(publisher.messages).toHaveLength(1);
     await send({});
-    expect(server.log.text().match(/Missing signature.*hmac_header=NAME/g)).toHaveLength(1);
+    expect(server.log.text().match(/Missing signature.*x-hub-signature-256/g)).toHaveLength(1);
     expect(server.log.text()).not.toContain(SECRET);
   });
 

@@ -5,6 +5,7 @@ import { type Consumer, type OpenContext, sessionKey } from "@mqb/sdk";
 import { settleBuffered } from "@mqb/sdk/unstable";
 import { checkStreamable } from "../check.ts";
 import type { HttpConfig } from "../config.ts";
+import { signatureRemedy } from "../webhook.ts";
 import { DroppedHeaders } from "../wire/headers.ts";
 import { registerWaitingCallers } from "../wire/waiting-callers.ts";
 import { HttpConsumer } from "./consumer.ts";
@@ -13,8 +14,6 @@ import { Responder } from "./responder.ts";
 import { sourceSettings } from "./settings.ts";
 
 const CALLERS = sessionKey<AsyncDisposable>("http waiting callers");
-const SIGNATURE_HINT =
-  "if it was genuine, check the secret and name the sender's format: hmac_header=NAME, or hmac_scheme=stripe, slack or standard (webhook_signature in a configuration)";
 
 /** Reserves the route's path on a shared listener while its output is still connecting. */
 export function reserveSource(config: HttpConfig, context: OpenContext): void {
@@ -32,7 +31,8 @@ export async function openSource(config: HttpConfig, context: OpenContext): Prom
   const unverified = (problem: string): void => {
     if (reported.has(problem)) return;
     reported.add(problem);
-    context.log.warn(`rejected a request with 401 (${problem}); ${SIGNATURE_HINT}`);
+    const remedy = signatureRemedy(config.webhook_signature!, problem);
+    context.log.warn(`rejected a request with 401 (${problem}); if it was genuine, ${remedy}`);
   };
   const responder = new Responder(settings, codings, dropped.add);
   const { clock } = context;
