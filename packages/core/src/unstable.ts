@@ -27,6 +27,7 @@ export { copyToSlab } from "./route/handler/results.ts";
 
 export { writesLetterRecords } from "./config/check-dead-letter.ts";
 export { configuredKey, orderKeyReader } from "./config/check-handler.ts";
+export { hostPlaceholder } from "./config/host-placeholder.ts";
 export { referencesSourceMetadata } from "./config/metadata-references.ts";
 export type { RetryPlanner, RetryRoute, RoutePlan } from "./config/check-route.ts";
 export { Problems } from "./config/problems.ts";

@@ -1,5 +1,7 @@
 import { type Path, type Registry, withAliasDefaults } from "@mqb/core";
 import { type EndpointUri, isMap, isMqbError, type References, type Side } from "@mqb/core/plugin";
+import { hostPlaceholder } from "@mqb/core/unstable";
+import { errors } from "@mqb/sdk";
 import type { Environment } from "../document/substitute.ts";
 import { configErrors } from "../errors.ts";
 import { exactJson } from "../exact.ts";
@@ -216,6 +218,12 @@ class Parser {
       return located(path, read);
     } catch (error) {
       if (!(error instanceof LocatedError)) throw error;
+      const explanation = error.cause.code === errors.INVALID_URL.code && hostPlaceholder(`${uri.scheme}:${uri.body}`);
+      if (explanation) {
+        const { message: reason, hint } = explanation;
+        throw new LocatedError(error.path, errors.INVALID_URL({ target: uri.scheme, reason }, { hint }));
+      }
+
       // An error of a nested URI may quote a part of this one's password.
       return located(error.path, () =>
         withoutSecretsOf(uri.text, () => {

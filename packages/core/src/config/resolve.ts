@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   type EndpointHints,
   type InputCapabilities,
@@ -16,6 +17,7 @@ import type {
 } from "../contract/definition.ts";
 import type { MessageEffects } from "../contract/effects.ts";
 import type { ExpressionCompiler } from "../contract/expression.ts";
+import { hostPlaceholder } from "./host-placeholder.ts";
 import { coreErrors } from "../errors/errors.ts";
 import { describeError, isMqbError } from "../errors/mqb-error.ts";
 import type { Registered, Registry } from "../plugin/registry.ts";
@@ -217,7 +219,7 @@ function checkConfig(
     children.push(one);
     resolved.push({ ...child, type, hints, ...(input ? { input } : {}), ...(output ? { output } : {}) });
   }
-  if (!valid) return undefined;
+  if (!valid) return explainUrl(raw, report);
   for (const { path, url } of storeFields(definition.schema, config)) {
     guarded(report.at(...path), () => findStore(url, scope.registry));
   }
@@ -233,8 +235,19 @@ function checkConfig(
   };
   for (const diagnostic of guarded(report, () => definition.check?.(config, context)) ?? []) report.add(diagnostic);
   const isValid = report.errors.length === before;
+  if (!isValid) explainUrl(raw, report);
   const effects = isValid ? guarded(report, () => definition.effects?.(config, context)) : undefined;
   return { config, context, children, effects };
+}
+
+/** Rewords the errors of a component's `url` if a placeholder in its host has caused them. */
+function explainUrl(raw: unknown, report: Problems): undefined {
+  const explanation = isMap(raw) && hostPlaceholder(raw["url"]);
+  for (const error of explanation ? report.errors : []) {
+    // An error that the definition has thrown has the path of the whole component.
+    const isOfUrl = error.code === "MQB_INVALID_URL" && isDeepStrictEqual(error.path, report.path);
+    if (isOfUrl || isDeepStrictEqual(error.path, [...report.path, "url"])) Object.assign(error, explanation);
+  }
 }
 
 /**
