@@ -263,6 +263,15 @@ const options = z.strictObject({
         'Which request headers a source turns into metadata, or which metadata a target sends as headers: `true` for all, `false` for none, or a list of names. Case is ignored, and `x-github-*` matches a prefix. On a target, a list adds to the content and trace headers and to the metadata that the route sets; a sender\'s credential, such as `authorization`, needs its exact name. The default is `true` for a source, `["*"]` for a proxy or a long-form target without credentials, and otherwise `[]`.',
       examples: [["content-type", "x-github-*"]],
     }),
+  transport_headers: z
+    .array(name)
+    .nullish()
+    .meta({
+      description:
+        "Which of the headers that describe the connection become metadata: `host`, `content-length` and hop-by-hop headers such as `connection`. The default is all of them. In a copy or a short route without `forward_headers`, it is those that the route reads, or all if it has a handler.",
+      examples: [["host"]],
+      ...input,
+    }),
   shared: field(z.boolean(), true, {
     description: "Share connections with other targets that send to the same server.",
     ...output,

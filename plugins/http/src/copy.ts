@@ -2,6 +2,7 @@ import type { Side } from "@mqb/sdk";
 import type { CopyDefinition, EndpointTraits, RawConfig } from "@mqb/sdk/commands";
 import type { HttpConfig } from "./config.ts";
 import { bodyFormatOf } from "./sink/body.ts";
+import { TRANSPORT_HEADERS } from "./wire/headers.ts";
 
 const DECODES_FORMS = "; a form becomes JSON for the steps, unless you set decode_forms=false";
 
@@ -26,7 +27,11 @@ export const copy: CopyDefinition = {
   source(written, { peer, steps }) {
     const defaults = written["method"] == null && !peer.replies && { ignore_probes: true };
     const forms = !written["receive_streamable"] && (steps.readsFields || storesJson(peer)) && { decode_forms: true };
-    const config = { ...defaults, ...forms, ...written };
+    // A target that stores headers would otherwise get `host` and `content-length` with every message.
+    const transport = written["forward_headers"] == null && {
+      transport_headers: TRANSPORT_HEADERS.filter((name) => steps.mayReadMetadata(name)),
+    };
+    const config = { ...defaults, ...forms, ...transport, ...written };
     const {
       url,
       path = "",

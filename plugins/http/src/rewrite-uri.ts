@@ -153,7 +153,7 @@ function expandShorthands(params: readonly Param[], headersOption?: string): Par
   return expandHeaderParams(params, headersOption).map(([name, value]): Param => {
     if (HMAC_NAMES.includes(name)) return [name.replace("hmac_", "webhook_signature."), value];
     if (name === "basic_auth" && /^[^[:][^:]*:/.test(value)) return [name, JSON.stringify(value.split(/:(.*)/s, 2))];
-    if (name === "forward_headers" && !/^(?:true$|false$|\[)/.test(value))
+    if (/^(?:forward|transport)_headers$/.test(name) && !/^(?:true$|false$|\[)/.test(value))
       return [name, JSON.stringify(value.split(","))];
     return [name, value];
   });

@@ -74,6 +74,7 @@ export function parseRoute(written: Written, registry: Registry, options: ParseO
     handler,
     target: endpoint("to", "output"),
     deadLetter: route["dead_letter"] == null ? undefined : endpoint("dead_letter", "output"),
+    retry: route["retry"],
   };
 }
 

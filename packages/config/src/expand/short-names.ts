@@ -36,7 +36,7 @@ export function resolveShortNames(tree: RouteTree, flags: Flags, scope: Scope): 
   // A dead letter may not have passed the step that sets a key, and would then have a sender's value.
   const deadLetter = tree.deadLetter && resolver.endpoint(tree.deadLetter, ofSource);
 
-  return { tree: { source, steps, handler, target, deadLetter }, notices: [...resolver.notices] };
+  return { tree: { ...tree, source, steps, handler, target, deadLetter }, notices: [...resolver.notices] };
 }
 
 function withResolvedKey(handler: unknown, names: ShortNames): unknown {

@@ -44,7 +44,8 @@ export function traitsOf(endpoint: Endpoint): EndpointTraits {
 }
 
 /** @param tree Its steps have their defaults, because only a valid step declares its effects. */
-export function stepTraitsOf({ source, steps: own, handler, target }: RouteTree, scope: Scope): StepTraits {
+export function stepTraitsOf(tree: RouteTree, scope: Scope): StepTraits {
+  const { source, steps: own, handler, target } = tree;
   const targets = withBranches(target);
   const routers = targets.filter((endpoint) => branchesOf(endpoint).length > 0);
   const steps = [...source.steps, ...own, ...targets.flatMap((endpoint) => endpoint.steps)];
@@ -59,6 +60,8 @@ export function stepTraitsOf({ source, steps: own, handler, target }: RouteTree,
     hasCodec: steps.some(isEncoder),
     splits: steps.some((step) => roleOf(step) === "split"),
     storesMetadata: [textOf(target), ...changing.map(ownText)].some((text) => text.includes("${metadata:")),
+    mayReadMetadata: (key) =>
+      handler !== undefined || steps.some(isOpaque) || namesMetadata(textAfterSource(tree), key),
     hasBranches: routers.length > 0,
   };
 }
@@ -92,6 +95,28 @@ function readsFields(component: Step | Endpoint, scope: Scope): boolean {
 
   // The templates of a nested endpoint, such as that of a dlq, are not the step's own.
   return component.children.length === 0 && ownText(component).includes("${payload:");
+}
+
+/** Whether a step declares nothing about what it does with a message, like one that an application has registered. */
+function isOpaque({ definition }: Step): boolean {
+  return !definition?.effects && !definition?.preservesPayload && !definition?.commands;
+}
+
+/** The options of everything in a route that gets the source's messages, as JSON. */
+function textAfterSource({ source, steps, target, deadLetter, retry }: RouteTree): string {
+  const withAllSteps = { ...target, steps: [...source.steps, ...steps, ...target.steps] };
+  return exactJson([longForm(withAllSteps), deadLetter ? longForm(deadLetter) : null, retry ?? null]);
+}
+
+/** Finds `${metadata:KEY}`, `meta.KEY`, `meta["KEY"]`, an option whose value is the key, and `meta` as a whole. */
+function namesMetadata(json: string, key: string): boolean {
+  const name = key.replace(/\W/g, "\\$&");
+  const forms = [
+    String.raw`\b(?:meta|metadata|header)\W{1,4}${name}(?![\w-])`,
+    `"${name}"(?!:)`,
+    String.raw`(?<![\w.:/-])meta(?![\w.-]|\[\\?["']|":)`,
+  ];
+  return new RegExp(forms.join("|"), "i").test(json);
 }
 
 /** The endpoints to which a structural target, such as a fan-out, passes its payloads unchanged. */

@@ -60,6 +60,8 @@ export interface RouteTree {
   readonly handler: unknown;
   readonly target: Endpoint;
   readonly deadLetter: Endpoint | undefined;
+  /** The route's `retry`, as it is written. */
+  readonly retry: unknown;
 }
 
 /** A configuration error, with the path in the short form that caused it. */
@@ -112,6 +114,7 @@ export function mapTree(tree: RouteTree, mapper: TreeMapper): RouteTree {
     handler: tree.handler,
     target: mapEndpoint(tree.target, mapper),
     deadLetter: tree.deadLetter && mapEndpoint(tree.deadLetter, mapper),
+    retry: tree.retry,
   };
 }
 

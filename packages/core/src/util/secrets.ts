@@ -12,8 +12,8 @@ const CREDENTIAL_NAME = new RegExp(
   ].join("|"),
 );
 
-/** Options that hold credentials, such as free-form maps. `forward_headers` lists only the names of headers. */
-const SECRET_OPTION = /(?:^|(?<!^forward)_)(?:headers|first_message|seed)$/;
+/** Options that hold credentials, such as free-form maps. `forward_headers` and `transport_headers` list only the names of headers. */
+const SECRET_OPTION = /(?:^|(?<!^forward|^transport)_)(?:headers|first_message|seed)$/;
 
 /** In a message, these name a position, a count or a type. In a configuration, `PAGE_TOKEN` can well be a login. */
 const ORDINARY_DATA =

@@ -59,6 +59,11 @@ export interface StepTraits {
   readonly splits: boolean;
   /** A template of the target, or of a step that changes fields, refers to metadata. */
   readonly storesMetadata: boolean;
+  /**
+   * Whether a step, a template or a handler may read this metadata key. A source can omit a key of no interest to the target
+   * if this is `false`. When in doubt, as for any handler, it is `true`.
+   */
+  mayReadMetadata(key: string): boolean;
   /** The target has several branches, as a fan-out does. `CopyRequest.peer` has only the traits that they share. */
   readonly hasBranches: boolean;
 }

@@ -33,6 +33,7 @@ export function requestMetadata(
     if (settings.trustsMetadata) unpackMetadata(headers, isCredentialName);
     for (const [name, value] of acceptMetadata(headers, settings.trustsMetadata)) {
       if (name.startsWith(TRAILER_PREFIX) || OWN_KEYS.has(name) || settings.required?.names.includes(name)) continue;
+      if (settings.omitted.has(name)) continue;
       if (settings.forwarded && !isForwarded(name.toLowerCase(), settings.forwarded)) continue;
       addReceivedHeader(metadata, name, value, prefix + name);
 

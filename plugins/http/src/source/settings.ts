@@ -4,6 +4,7 @@ import { basicAuth, type BasicAuth, isForeignOrigin, isLocalRequest, type Reques
 import type { HttpConfig } from "../config.ts";
 import { headerCheck, signatureCheck, type SignatureCheck } from "../webhook.ts";
 import { forwardedHeaders } from "../wire/forwarded.ts";
+import { TRANSPORT_HEADERS } from "../wire/headers.ts";
 
 /** Values derived from the configuration when the source opens. */
 export interface SourceSettings {
@@ -36,6 +37,8 @@ export interface SourceSettings {
   readonly trustsMetadata: boolean;
   /** The headers that become metadata; `undefined` selects all. */
   readonly forwarded: readonly string[] | undefined;
+  /** The transport headers that do not become metadata. */
+  readonly omitted: ReadonlySet<string>;
   /** Whether a request comes from a web page that may not send any. */
   readonly isForeign: (request: Request) => boolean;
 }
@@ -75,8 +78,14 @@ export function sourceSettings(config: HttpConfig): SourceSettings {
     customHeaders: customHeaders(config),
     trustsMetadata: config.trust_metadata,
     forwarded: forwardedHeaders(config),
+    omitted: omittedHeaders(config),
     isForeign: originCheck(config),
   };
+}
+
+function omittedHeaders({ transport_headers: listed }: HttpConfig): Set<string> {
+  const kept = listed?.map((name) => name.toLowerCase()) ?? TRANSPORT_HEADERS;
+  return new Set(TRANSPORT_HEADERS.filter((name) => !kept.includes(name)));
 }
 
 /** A public listener may serve any page, but a page must not reach the services of its visitor's machine by default. */

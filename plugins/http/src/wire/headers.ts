@@ -1,4 +1,4 @@
-import type { StreamItem } from "@mqb/net/http-client";
+import { FRAMING, type StreamItem } from "@mqb/net/http-client";
 import type { Metadata, OpenContext } from "@mqb/sdk";
 
 /** Metadata with this prefix becomes a response trailer. */
@@ -13,6 +13,9 @@ export const STATUS = "http_status_code";
 /** Headers that web frameworks and proxies accept in place of the method or path of a request. */
 export const METHOD_HEADERS = ["x-http-method-override", "x-http-method", "x-method-override"];
 export const PATH_HEADERS = ["x-original-url", "x-original-uri", "x-rewrite-url"];
+
+/** Headers that describe the connection on which a message arrived, and not the message. */
+export const TRANSPORT_HEADERS: readonly string[] = ["host", ...FRAMING];
 
 /** Metadata that the endpoint sets itself. Received headers with these names are ignored. */
 export const OWN_KEYS: ReadonlySet<string> = new Set([
