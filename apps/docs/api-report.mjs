@@ -1,5 +1,6 @@
 // Writes the public API of the package in the working directory to its `api` folder, one report per entry.
 // With `--check`, fails if a report is out of date instead. Both read the declaration files of `pnpm build`.
+// `--entry SUBPATH` selects the only public entry of a package that is otherwise internal.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve, sep } from "node:path";
@@ -13,7 +14,7 @@ const UNSTABLE_ENTRY = /^(unstable|due|http-client|http-listener)\.api\.md$/;
 /** The files that add the unstable members to the contract's types. */
 const UNSTABLE_MEMBERS = /\/core\/dist\/(.*\/)?unstable[\w-]*\.d\.ts$/;
 
-const { values } = parseArgs({ options: { check: { type: "boolean" } } });
+const { values } = parseArgs({ options: { check: { type: "boolean" }, entry: { type: "string" } } });
 const manifest = JSON.parse(readFileSync("package.json", "utf8"));
 const reports = createReports();
 
@@ -26,7 +27,7 @@ function createReports() {
   try {
     const created = new Map();
     for (const [subpath, { types }] of Object.entries(manifest.exports)) {
-      if (types === undefined) continue;
+      if (types === undefined || subpath !== (values.entry ?? subpath)) continue;
       if (!existsSync(types)) throw new Error(`${types} of ${manifest.name} does not exist; run pnpm build`);
       const name = `${subpath === "." ? "index" : basename(subpath)}.api.md`;
       created.set(name, extract(resolve(types), name, scratch));

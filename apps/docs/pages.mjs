@@ -46,6 +46,7 @@ export const apiEntries = [
   apiPage("@mqb/bridge"),
   apiPage("@mqb/core"),
   apiPage("@mqb/config/uri", ["uris"]),
+  apiPage("@mqb/host/dead-letters"),
   apiPage("@mqb/prometheus"),
   apiPage("@mqb/sdk"),
   apiPage("@mqb/sdk/tables"),

@@ -93,7 +93,7 @@ export const hostErrors = defineErrors("MQB_HOST", {
   DEAD_LETTERS_NEED_PEEK: errorRow<{ route: string; effect: string }>({
     kind: "config",
     message: (p) => `listing the dead letters of route ${p.route} has a side effect: ${p.effect}`,
-    hint: "no letter is lost; to accept that, pass --peek or call dlq_peek",
+    hint: "no letter is lost; to accept that, pass --peek or call dlq_peek, or in a program set peek: true",
   }),
   DEAD_LETTERS_BUSY: errorRow<{ route: string; holder: string }>({
     kind: "config",

@@ -6,7 +6,7 @@ import { libraryPaths, ProtectedPaths } from "./configuration/protected-paths.ts
 import { configurationFiles, findDefaultFile } from "./configuration/read.ts";
 import type { HostContext } from "./context.ts";
 import { type ErrorReport, hostErrors, reportError } from "./errors.ts";
-import { type InputOf, type Operation, type OperationContext, type OutputOf, redact } from "./operation.ts";
+import { type InputOf, type Operation, type OperationContext, type OutputOf, parseInput, redact } from "./operation.ts";
 import * as operations from "./operations/index.ts";
 import { loadHandler } from "./plugins/handler.ts";
 import { withInstallCommands } from "./plugins/install-command.ts";
@@ -129,13 +129,6 @@ export function createHost(options: HostOptions): Host {
     },
   };
   return host;
-}
-
-function parseInput(operation: Operation, input: unknown): Record<string, unknown> {
-  const parsed = operation.input.safeParse(input);
-  if (parsed.success) return parsed.data;
-  const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
-  throw hostErrors.INVALID_INPUT({ message: issues.join("; ") });
 }
 
 function drainIdleOption(environment: NodeJS.ProcessEnv): { drainIdleMs?: number } {

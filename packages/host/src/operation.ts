@@ -1,6 +1,7 @@
 import type { Redactor } from "@mqb/config";
 import * as z from "zod";
 import type { HostContext } from "./context.ts";
+import { hostErrors } from "./errors.ts";
 import type { Supervisor } from "./supervisor/supervisor.ts";
 
 export interface Progress {
@@ -64,6 +65,14 @@ export function defineOperation<Input extends z.ZodObject, Output extends z.ZodT
   operation: Operation<Input, Output>,
 ): Operation<Input, Output> {
   return operation;
+}
+
+/** @throws `MQB_HOST_INVALID_INPUT`, which lists every invalid field. */
+export function parseInput(operation: Operation, input: unknown): Record<string, unknown> {
+  const parsed = operation.input.safeParse(input);
+  if (parsed.success) return parsed.data;
+  const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".") || "input"}: ${message}`);
+  throw hostErrors.INVALID_INPUT({ message: issues.join("; ") });
 }
 
 /** Exempts a part of an output from redaction. Use it for static text and for values that are already redacted. */

@@ -87,6 +87,8 @@ export interface BridgeOptions {
 
 /** Runs routes in this process. Routes, clients and in-process topics belong to it; nothing is global. */
 export interface Bridge {
+  /** The options with which it was created. */
+  readonly options: BridgeOptions;
   /** Validates a route configuration without creating the route. */
   check(name: string, config: unknown): CheckedRoute;
   /**
@@ -229,6 +231,7 @@ export function createBridge(options: BridgeOptions): Bridge {
   };
 
   return {
+    options,
     check: (name, config) => checkEitherForm(name, config, scope),
     route(name, config, run = {}) {
       checkRunOptions(name, run);

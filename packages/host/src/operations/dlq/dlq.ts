@@ -1,20 +1,29 @@
-import { type Expansion, shownPath } from "@mqb/config";
-import { type Bridge, createBridge, type Registry, type Route, type RoutePlan } from "@mqb/core";
-import { type Message, silentLogger } from "@mqb/core/plugin";
+import { shownPath } from "@mqb/config";
+import type { Message } from "@mqb/core/plugin";
 import * as z from "zod";
-import { errorsOf, invalidConfiguration, loadRunnable, selectRoutes } from "../../configuration/load.ts";
 import { hostErrors } from "../../errors.ts";
-import { defineOperation, type OperationContext, verbatim } from "../../operation.ts";
+import { type Operation, verbatim } from "../../operation.ts";
 import { messageInput, toMessage } from "../messages.ts";
 import { Listing, listingSchema, MAX_PAGE_BYTES } from "./listing.ts";
-import { type DeadLetterQueue, queuesOf } from "./queue.ts";
 import { Replay } from "./replay.ts";
+import { hostScope, type LetterScope } from "./scope.ts";
 import { selectionSchema, selector } from "./selection.ts";
 
 const MASK = "***";
 const missingSchema = z.array(z.string()).describe("Requested ids that are unknown, or were replayed or discarded");
 
-export const dlqList = defineOperation({
+/** An operation that also runs without a host, on the route of an application. */
+export interface LetterOperation<Input extends z.ZodObject, Output extends z.ZodType> extends Operation<Input, Output> {
+  runIn(input: z.output<Input>, scope: LetterScope): Promise<z.input<Output>>;
+}
+
+function defineLetterOperation<Input extends z.ZodObject, Output extends z.ZodType>(
+  operation: Omit<LetterOperation<Input, Output>, "run">,
+): LetterOperation<Input, Output> {
+  return { ...operation, run: (input, context) => operation.runIn(input, hostScope(context)) };
+}
+
+export const dlqList = defineLetterOperation({
   name: "dlq_list",
   description: "List, search and group the pending dead letters of a route, without consuming them",
   mutates: false,
@@ -23,10 +32,10 @@ export const dlqList = defineOperation({
     after: z.string().optional().describe("The `next` of the previous page"),
   }),
   output: listingSchema,
-  run: ({ limit, after, ...input }, context) =>
-    withQueues(input.route, context, async (queues) => {
-      const { isSelected, needsIds } = selector(input, context.redactor);
-      const listing = new Listing({ limit, after, maxBytes: input.ids && MAX_PAGE_BYTES }, context.redactor);
+  runIn: ({ limit, after, ...input }, scope) =>
+    scope.withQueues(input.route, async (queues) => {
+      const { isSelected, needsIds } = selector(input, scope.redactor);
+      const listing = new Listing({ limit, after, maxBytes: input.ids && MAX_PAGE_BYTES }, scope.redactor);
       for (const queue of queues)
         for await (const letters of queue.pending((time) => needsIds || listing.mayShow(time)))
           for (const letter of letters.filter(isSelected)) listing.add(letter);
@@ -34,7 +43,7 @@ export const dlqList = defineOperation({
     }),
 });
 
-export const dlqPeek = defineOperation({
+export const dlqPeek = defineLetterOperation({
   ...dlqList,
   name: "dlq_peek",
   description:
@@ -42,7 +51,7 @@ export const dlqPeek = defineOperation({
   mutates: true,
 });
 
-export const dlqReplay = defineOperation({
+export const dlqReplay = defineLetterOperation({
   name: "dlq_replay",
   description:
     "Send dead letters through the steps that they have not passed, and then to the target. Those that fail again, cannot be replayed or could overwrite a newer record remain.",
@@ -71,9 +80,9 @@ export const dlqReplay = defineOperation({
     errors: z.array(z.object({ id: verbatim(z.string()), error: z.string() })).describe("The first 100 failures"),
     missing: missingSchema,
   }),
-  run: ({ to, payload, encoding, force, ...input }, context) =>
-    withQueues(input.route, context, async (queues, { plan, bridge, route, expansion }) => {
-      const { isSelected, unseen } = selector(input, context.redactor);
+  runIn: ({ to, payload, encoding, force, ...input }, scope) =>
+    scope.withQueues(input.route, async (queues, { plan, bridge, route, expansion }) => {
+      const { isSelected, unseen } = selector(input, scope.redactor);
       const captures = queues.flatMap((queue) => queue.captures);
       const paths = captures.map(({ path }) => shownPath(path, expansion));
       const capture = captures.find((_, index) => paths[index] === to);
@@ -81,14 +90,14 @@ export const dlqReplay = defineOperation({
         const reason = `it has no dlq at ${to}, only at ${paths.join(", ")}`;
         throw hostErrors.CANNOT_REPLAY({ route: input.route, reason });
       }
-      const edit = payload === undefined ? undefined : editor(toMessage({ payload, encoding, metadata: {} }), context);
-      const replay = new Replay({ plan, bridge, route, expansion, capture, edit, force }, context.signal);
+      const edit = payload === undefined ? undefined : editor(toMessage({ payload, encoding, metadata: {} }), scope);
+      const replay = new Replay({ plan, bridge, route, expansion, capture, edit, force }, scope.signal);
       for (const queue of queues) await replay.run(queue, isSelected);
       return { ...replay.result, missing: [...unseen] };
     }),
 });
 
-export const dlqDiscard = defineOperation({
+export const dlqDiscard = defineLetterOperation({
   name: "dlq_discard",
   description: "Permanently remove dead letters from the pending ones, without sending them",
   mutates: true,
@@ -96,9 +105,9 @@ export const dlqDiscard = defineOperation({
     .extend({ all: z.boolean().default(false).describe("Required without `ids`: discard every letter that matches") })
     .refine(({ all, ids }) => all || ids !== undefined, "pass ids, or all: true for every letter that matches"),
   output: z.object({ discarded: z.number(), missing: missingSchema }),
-  run: (input, context) =>
-    withQueues(input.route, context, async (queues) => {
-      const { isSelected, unseen } = selector(input, context.redactor);
+  runIn: (input, scope) =>
+    scope.withQueues(input.route, async (queues) => {
+      const { isSelected, unseen } = selector(input, scope.redactor);
       let discarded = 0;
       for (const queue of queues)
         await queue.settle(isSelected, async (letters, remove) => {
@@ -110,54 +119,11 @@ export const dlqDiscard = defineOperation({
 });
 
 /** The caller has seen a payload with its secrets masked, and must not send the mask in their place. */
-function editor(edited: Message, { redactor }: OperationContext): (original: Message) => Message {
+function editor(edited: Message, { redactor }: LetterScope): (original: Message) => Message {
   return (original) => {
     const text = Buffer.from(original.payload).toString();
     if (Buffer.from(edited.payload).includes(MASK) && redactor.text(text) !== text)
       throw hostErrors.INVALID_INPUT({ message: `payload: replace each ${MASK}, which stands for a secret` });
     return original.with({ payload: edited.payload });
   };
-}
-
-interface Target {
-  readonly plan: RoutePlan;
-  readonly expansion: Expansion | undefined;
-  readonly registry: Registry;
-  readonly bridge: Bridge;
-  /** The route's latest run in this process. */
-  readonly route?: Route;
-}
-
-async function withQueues<T>(
-  name: string,
-  context: OperationContext,
-  use: (queues: readonly DeadLetterQueue[], target: Target) => Promise<T>,
-): Promise<T> {
-  const { supervisor, bridgeOptions, cwd: baseDir, signal } = context;
-  const target = await resolveRoute(name, context);
-  const reader = createBridge({ ...bridgeOptions, registry: target.registry, readOnly: true, log: silentLogger });
-  const writer = bridgeOptions.readOnly ? undefined : target.bridge;
-  const queues = await queuesOf(target.plan, { reader, writer, baseDir, signal }, context);
-  const updateCount = target.route && supervisor.deadLetters.observe(target.route, queues);
-  try {
-    return await use(queues, target);
-  } finally {
-    updateCount?.();
-  }
-}
-
-/** Uses the supervised route if this process runs the configuration. */
-async function resolveRoute(name: string, context: OperationContext): Promise<Target> {
-  const { supervisor, bridgeOptions } = context;
-  if (supervisor.bridge) {
-    const { route, registry, configured } = supervisor.get(name);
-    if (!route) throw hostErrors.NOT_RUNNING({ what: `route ${name}` });
-    return { plan: route.plan, expansion: configured.expansion, registry, bridge: supervisor.bridge, route };
-  }
-  const loaded = await loadRunnable(context);
-  const selected = selectRoutes(loaded, [name])[0]!;
-  if (!selected.plan) throw invalidConfiguration(loaded.name, errorsOf(selected));
-  const { registry, endpoints } = loaded;
-  const bridge = createBridge({ ...bridgeOptions, registry, endpoints, log: context.createLogger({}) });
-  return { plan: selected.plan, expansion: selected.expansion, registry, bridge };
 }

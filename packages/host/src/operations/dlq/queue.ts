@@ -25,9 +25,8 @@ import {
 import { storeErrors } from "@mqb/sdk/unstable";
 import { acquireFileLock } from "@mqb/state";
 import { fingerprint } from "../../configuration/fingerprint.ts";
-import type { HostContext } from "../../context.ts";
 import { hostErrors } from "../../errors.ts";
-import { findLetterFile } from "./letter-file.ts";
+import { findLetterFile, type LetterFileContext } from "./letter-file.ts";
 import { hashesOf } from "./letter-id.ts";
 
 const FORMAT = new StoredFormat(LETTER_VERSION);
@@ -372,7 +371,11 @@ function hasId(letter: FoundLetter | undefined): letter is Letter {
 }
 
 /** @throws A `config` error if the route's dead letters cannot be read. */
-export async function queuesOf(plan: RoutePlan, access: Access, context: HostContext): Promise<DeadLetterQueue[]> {
+export async function queuesOf(
+  plan: RoutePlan,
+  access: Access,
+  context: LetterFileContext,
+): Promise<DeadLetterQueue[]> {
   const queues = new Map<string, DeadLetterQueue>();
   const add = (storage: ResolvedEndpoint, hasRecords: boolean, capture: Capture, through = access): void => {
     const created = queueOf(storage, hasRecords, plan.name, through);
