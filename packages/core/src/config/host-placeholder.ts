@@ -1,4 +1,4 @@
-const IN_HOST = /^(?:[\w+.-]+:\/\/)?[^/?#]*?(?<!\$)\$\{\s*(?:payload|metadata|message|gen)\s*:/;
+const IN_HOST = /^(?:[\w+.-]+:\/\/[^/?#]*?)?(?<!\$)\$\{\s*(?:payload|metadata|message|gen)\s*:/;
 
 /**
  * Explains why a connector has rejected a URL, if a message's value stands where its server belongs. The connector's own parser
