@@ -53,7 +53,7 @@ describe("a computed document", () => {
 
   test.each([
     ["n + 1", '{"n":"text"}', "number(n) + 1"],
-    ["n + 1", '{"n":null}', "Add"],
+    ["n + 1", '{"n":null}', "n is null or missing"],
     ["x ^ 2", '{"x":1e15}', "power"],
     ["10 ^ 28 * 10", "{}", "too large"],
     ["x + 1", '{"x":1e300}', "too large"],
