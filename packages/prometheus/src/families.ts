@@ -310,6 +310,7 @@ function outcomes({ name: route, accounting, waiting }: RouteStatus): Sample[] {
   // Only a route with `retry` has this outcome. It starts at 0, so that `increase` sees the first message.
   const postponed = accounting.postponed ?? (waiting && 0);
   if (postponed !== undefined) samples.push({ labels: { route, outcome: "postponed" }, value: postponed });
+  if (accounting.merged) samples.push({ labels: { route, outcome: "merged" }, value: accounting.merged });
   return samples;
 }
 

@@ -44,7 +44,7 @@ export function intakeOf(source: Consumer, counter: Counter, context: OpenContex
       if (!isStored) return { ...without(batch, rejected), rejected };
 
       accounting.settle("deduplicated", repeated);
-      accounting.settle("filtered", batch.length - rejected.length - repeated);
+      accounting.settle("merged", batch.length - rejected.length - repeated);
       return { batch: EMPTY_BATCH, origins: new Uint32Array(0), rejected, counted: true };
     },
   });

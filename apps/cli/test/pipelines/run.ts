@@ -153,7 +153,7 @@ function routesOf(pipeline: Pipeline, handler: unknown): Readonly<Record<"main" 
 function imbalances(name: string, { accounting }: RouteResult): string[] {
   const { received, inFlight, delivered, replied, filtered, deduplicated, deadLettered, dropped, nacked } = accounting;
   const ended = delivered + replied + filtered + deduplicated + deadLettered + accounting.rejected + dropped + nacked;
-  if (received === ended && inFlight === 0) return [];
+  if (received === ended + (accounting.merged ?? 0) && inFlight === 0) return [];
   return [`route ${name}: received ${received}, ended ${ended}, in flight ${inFlight}: ${JSON.stringify(accounting)}`];
 }
 

@@ -179,6 +179,7 @@ type Trace = z.output<typeof traceSchema>;
 
 /** In order of precedence. */
 const OUTCOMES = [
+  "merged",
   "filtered",
   "deduplicated",
   "deadLettered",
@@ -257,10 +258,10 @@ class Tracer implements DryRunObserver {
     if (this.current) {
       const { trace, countsBefore } = this.current;
       const counts = this.status().accounting;
-      const outcome = OUTCOMES.find((key) => counts[key] > countsBefore[key]);
+      const outcome = OUTCOMES.find((key) => (counts[key] ?? 0) > (countsBefore[key] ?? 0));
       const fallback = trace.after.length > 0 ? "delivered" : "pending";
       trace.outcome = outcome === "deadLettered" ? "dead-lettered" : (outcome ?? fallback);
-      if (outcome === "filtered" && this.hasReachedTotals) trace.outcome = "counted";
+      if (outcome === "merged" && this.hasReachedTotals) trace.outcome = "counted";
       this.hasReachedTotals = false;
       this.current = undefined;
     }

@@ -11,7 +11,6 @@ import type { Supervisor } from "../supervisor/supervisor.ts";
 import { MAX_WAIT_MS, type Sample } from "../supervisor/tap.ts";
 import { waitingOf, waitingSchema } from "../supervisor/waiting.ts";
 import { messageInput, messageSchema, messageViewSchema, toData, toMessage, toMessageView } from "./messages.ts";
-import { totalsStepOf } from "./storing-steps.ts";
 
 const endpointSchema = z.object({
   type: z.string(),
@@ -329,6 +328,7 @@ const SEND_OUTCOMES = {
   rejected: "dropped",
   dropped: "dropped",
   postponed: "postponed",
+  merged: "unknown",
   nacked: "failed",
   unknown: "unknown",
 } as const;
@@ -355,12 +355,10 @@ export const routeSend = defineOperation({
     const message = toMessage(data);
     const { id } = message;
     const result = await orAborted(route.inject(message), signal);
-    // A message that is added to totals counts as filtered too.
-    const isAmbiguous = result.settlement === "filtered" && totalsStepOf(route.plan) !== undefined;
     return {
       id,
       acknowledged: result.type !== "nack",
-      outcome: isAmbiguous ? ("unknown" as const) : SEND_OUTCOMES[result.settlement ?? "unknown"],
+      outcome: SEND_OUTCOMES[result.settlement ?? "unknown"],
       ...((result.type === "nack" || result.type === "reject") && { error: describeError(result.error ?? "nacked") }),
       ...(result.type === "reply" && { reply: toData(result.message, redactor) }),
     };

@@ -202,7 +202,7 @@ export class JoinConsumer implements Consumer {
     const message = branch_by == null ? this.joiner.byCount(group) : this.joiner.byBranch(group, isComplete);
     this.ready.push({ message, group });
     // The joined message replaces its members.
-    accounting.settle("filtered", members.length - 1);
+    accounting.settle("merged", members.length - 1);
   }
 
   private deliver(max: number): Delivery {

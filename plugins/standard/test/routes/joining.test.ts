@@ -24,7 +24,7 @@ it("members of a failed joined message are redelivered and joined again", async 
   // Both members were received twice; one of them represents the failed group.
   expect(result).toMatchObject({
     outcome: "completed",
-    accounting: { received: 6, delivered: 2, filtered: 3, nacked: 1, dropped: 0, inFlight: 0 },
+    accounting: { received: 6, delivered: 2, merged: 3, nacked: 1, dropped: 0, inFlight: 0 },
   });
   expect(texts(sink.messages)).toEqual(["[2,3]", "[1,4]"]);
 });
@@ -40,7 +40,7 @@ it("a drain that ends by idle timeout fires open groups before their timeout", a
   const route = bridge.route("r", { input, output: { sink: {} }, exit_on_empty: true });
   await route.start();
   const result = await clock.runUntil(route.done, 10_000);
-  expect(result).toMatchObject({ outcome: "completed", accounting: { received: 3, delivered: 2, filtered: 1 } });
+  expect(result).toMatchObject({ outcome: "completed", accounting: { received: 3, delivered: 2, merged: 1 } });
   expect(texts(sink.messages)).toEqual(["[1,3]", "[2]"]);
 });
 
@@ -54,7 +54,7 @@ it("a stop with open groups fires none, and acks none of their members", async (
   await source.received(2);
   void route.stop();
   const result = await clock.runUntil(route.done, 5_000);
-  expect(result.accounting).toMatchObject({ received: 3, delivered: 1, filtered: 1, nacked: 1, inFlight: 0 });
+  expect(result.accounting).toMatchObject({ received: 3, delivered: 1, merged: 1, nacked: 1, inFlight: 0 });
   expect(texts(sink.messages)).toEqual(["[1,3]"]);
   expect(source.deliveries.map((one) => [one.batch.length, one.commits])).toEqual([
     [3, 0],
@@ -73,7 +73,7 @@ it("many groups in many small batches all arrive, each once, with many workers",
   const join = { weak_join: { group_by: "g", expected_count: 3, timeout_ms: 60_000 } };
   const input = { source: {}, middlewares: [join] };
   const result = await run(bridge, "r", { input, output: { sink: {} }, concurrency: 8, exit_on_empty: true });
-  expect(result).toMatchObject({ outcome: "completed", accounting: { received: 600, delivered: 200, filtered: 400 } });
+  expect(result).toMatchObject({ outcome: "completed", accounting: { received: 600, delivered: 200, merged: 400 } });
   const members = sink.messages.flatMap((one) => one.json() as number[]).sort((a, b) => a - b);
   expect(members).toEqual(Array.from({ length: 600 }, (_, n) => n));
   expect(source.deliveries.every((one) => one.commits === 1)).toBe(true);

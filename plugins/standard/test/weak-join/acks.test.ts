@@ -91,11 +91,11 @@ it("commits nothing after a failed commit if the source requires order", async (
   expect(source.commits.length).toBe(1);
 });
 
-it("counts one member as forwarded and the others as filtered", async () => {
+it("counts one member as forwarded and the others as merged", async () => {
   const { context, source, receive } = await setUp({ expected_count: 3 });
   source.push([message("x", "1"), message("x", "2"), message("x", "3"), message("y", "4")]);
   await receive();
-  expect(context.accounting.snapshot()).toMatchObject({ received: 4, filtered: 2, inFlight: 2 });
+  expect(context.accounting.snapshot()).toMatchObject({ received: 4, merged: 2, inFlight: 2 });
   expect(context.accounting.imbalance()).toBe(0);
 });
 

@@ -25,13 +25,13 @@ it("preserves every digit and encodes non-JSON text as strings, and rejects bina
   expect(payloads((await receive()).batch)).toEqual([
     '[1.0,{"n":12345678901234567890.10},"text \\"quoted\\"","",{"__proto__":1}]',
   ]);
-  expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, filtered: 4 });
+  expect(context.accounting.snapshot()).toMatchObject({ rejected: 1, merged: 4 });
 });
 
 it.each([
-  ["fire", "1", ['{"l":1}', '{"l":2,"r":3}'], { rejected: 0, filtered: 1 }],
-  ["discard", "1", ['{"l":2,"r":3}'], { rejected: 1, filtered: 1 }],
-  ["fire", "2", ['{"l":2,"r":3}'], { rejected: 0, filtered: 2 }],
+  ["fire", "1", ['{"l":1}', '{"l":2,"r":3}'], { rejected: 0, merged: 1 }],
+  ["discard", "1", ['{"l":2,"r":3}'], { rejected: 1, merged: 1 }],
+  ["fire", "2", ['{"l":2,"r":3}'], { rejected: 0, merged: 2 }],
 ])(
   "applies on_timeout: %s to a message %s that a 2 of its branch replaces",
   async (on_timeout, first, joined, counts) => {

@@ -61,7 +61,7 @@ it("discards, acks and counts an incomplete group on timeout", async () => {
   expect(context.accounting.snapshot()).toMatchObject({
     received: 3,
     delivered: 1,
-    filtered: 1,
+    merged: 1,
     rejected: 1,
     inFlight: 0,
   });

@@ -12,7 +12,7 @@ export type Injection = Disposition & {
   readonly settlement?: Settlement | undefined;
 };
 
-const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENT_OF), "rejected", "dropped", "postponed"];
+const ACKED: readonly Settlement[] = [...Object.values(SETTLEMENT_OF), "rejected", "dropped", "postponed", "merged"];
 
 interface Injected {
   readonly message: Message;
@@ -94,7 +94,7 @@ export class Injector {
     if (this.latest) {
       // Check now whether a middleware has removed the previous message, before later ones change the counters.
       const counter = this.onlyIncrease(this.latest);
-      if (counter === "filtered" || counter === "deduplicated") this.latest.removal = counter;
+      if (counter === "filtered" || counter === "deduplicated" || counter === "merged") this.latest.removal = counter;
       this.latest = undefined;
     }
     if (this.queue.length === 0) {

@@ -18,11 +18,15 @@ const SETTLEMENTS = [
   "dropped",
   "nacked",
   "postponed",
+  "merged",
 ] as const;
 
 const MESSAGE_OVERHEAD_BYTES = 256;
 
-/** The final state of a received message. A `postponed` one is in the store of `retry`, and is received again from there. */
+/**
+ * The final state of a received message. A `postponed` one is in the store of `retry`, and is received again from there.
+ * A `merged` one has become a part of another message, such as a joined one or a row of totals.
+ */
 export type Settlement = (typeof SETTLEMENTS)[number];
 
 /** The counter for each successful outcome. */
@@ -36,8 +40,10 @@ export const SETTLEMENT_OF = {
 
 type Counts = Record<Settlement | "received" | "inFlight", number>;
 
-/** `postponed` is absent while it is 0. */
-export type AccountingSnapshot = Readonly<Omit<Counts, "postponed"> & { postponed?: number }>;
+/** `postponed` and `merged` are absent while they are 0. */
+export type AccountingSnapshot = Readonly<
+  Omit<Counts, "postponed" | "merged"> & { postponed?: number; merged?: number }
+>;
 
 /** Batch counters taken at the transport, below the input middlewares. Written by the runtime. */
 export interface SourceActivity {
@@ -268,8 +274,8 @@ export class Accounting {
   }
 
   snapshot(): AccountingSnapshot {
-    const { postponed, ...others } = this.counts;
-    return postponed > 0 ? { ...others, postponed } : others;
+    const { postponed, merged, ...others } = this.counts;
+    return { ...others, ...(postponed > 0 && { postponed }), ...(merged > 0 && { merged }) };
   }
 
   /** 0 when every received message is accounted for. */

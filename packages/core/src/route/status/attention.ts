@@ -75,6 +75,6 @@ export class AttentionMonitor {
   }
 
   private get removed(): number {
-    return this.accounting.get("filtered") + this.accounting.get("deduplicated");
+    return this.accounting.get("filtered") + this.accounting.get("deduplicated") + this.accounting.get("merged");
   }
 }
