@@ -45,7 +45,7 @@ export const copy: CopyDefinition = {
       starts: "the next request",
       ends: "one second without a request",
       effect: false,
-      notice: `listening on ${url}${path}: each ${request} becomes a row${isUnexpected ? DECODES_FORMS : ""}`,
+      notice: `listening on ${url}${path}: each ${request} is passed on${isUnexpected ? DECODES_FORMS : ""}`,
     };
   },
   target(written, { drain, peer, sameType, nesting, isSourceStored }) {

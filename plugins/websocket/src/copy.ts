@@ -18,7 +18,7 @@ export const copy: CopyDefinition = {
     return {
       ...phrases,
       config: written,
-      notice: `listening on ${String(written["url"])}: each message becomes a row`,
+      notice: `listening on ${String(written["url"])}: each message is passed on`,
     };
   },
 };
