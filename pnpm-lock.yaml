@@ -90,6 +90,9 @@ catalogs:
     '@swc/jest':
       specifier: 0.2.39
       version: 0.2.39
+    '@tanstack/react-query':
+      specifier: 5.109.2
+      version: 5.109.2
     '@types/aws4':
       specifier: 1.11.6
       version: 1.11.6
@@ -620,6 +623,9 @@ importers:
       '@mqb/host':
         specifier: workspace:*
         version: link:../../packages/host
+      '@tanstack/react-query':
+        specifier: 'catalog:'
+        version: 5.109.2(@types/react@19.3.5)(react@19.3.1)
       react:
         specifier: 'catalog:'
         version: 19.3.1
@@ -6185,6 +6191,18 @@ packages:
 
   '@swc/types@0.1.28':
     resolution: {integrity: sha512-V6Mnml8v09QALx6K0elJ7o9K/MkVDtW3t6L+7Ou/JcWtb3xwId2AH4FeOceySd2JaO87IMw4+6vSZxLm34LPbw==}
+
+  '@tanstack/query-core@5.109.2':
+    resolution: {integrity: sha512-E6U42VNV2QHCmj7dPx4UZW5D/y/40fBXOPzeHPTsUDSz6HkfOv0qKfwHTrvgSG1F7qBnKDBlTzkx/39IcV3W1Q==}
+
+  '@tanstack/react-query@5.109.2':
+    resolution: {integrity: sha512-Z2xqjaIqJpYzAo88/PCdPi/JYm9DZFMi7V+FEKFC3kgJmTMcVJlHxFhll5zbDxW0oNm9RiJtxFlMUCDC+81kUQ==}
+    peerDependencies:
+      '@types/react': ^18 || ^19
+      react: ^18 || ^19
+    peerDependenciesMeta:
+      '@types/react':
+        optional: true
 
   '@tokenizer/inflate@0.4.1':
     resolution: {integrity: sha512-2mAv+8pkG6GIZiF1kNg1jAjh27IDxEPKwdGul3snfztFerfPGI1LjDezZp3i7BElXompqEtPmoPx6c2wgtWsOA==}
@@ -12453,6 +12471,15 @@ snapshots:
   '@swc/types@0.1.28':
     dependencies:
       '@swc/counter': 0.1.3
+
+  '@tanstack/query-core@5.109.2': {}
+
+  '@tanstack/react-query@5.109.2(@types/react@19.3.5)(react@19.3.1)':
+    dependencies:
+      '@tanstack/query-core': 5.109.2
+      react: 19.3.1
+    optionalDependencies:
+      '@types/react': 19.3.5
 
   '@tokenizer/inflate@0.4.1':
     dependencies:

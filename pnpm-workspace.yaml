@@ -66,6 +66,7 @@ catalog:
   "@photostructure/sqlite": 2.6.0 # a second SQLite library, for the tests of file locks
   "@swc/core": 1.16.32
   "@swc/jest": 0.2.39
+  "@tanstack/react-query": 5.109.2
   "@types/aws4": 1.11.6
   "@types/pg": 8.23.1
   "@types/proper-lockfile": 4.1.4
