@@ -79,10 +79,22 @@ routes:
     "password: [hunter2",
   ])("does not reveal a literal secret: %j", async (options) => {
     const text = withOptions(options);
-    const { document, masked, as_written, variables } = await sourceOf(text, { A: "variable", SOME_TOKEN: "other" });
-    expect(document + JSON.stringify(variables)).not.toContain("hunter2");
+    const { document, masked, as_written, variables, syntax_error } = await sourceOf(text, {
+      A: "variable",
+      SOME_TOKEN: "other",
+    });
+    expect(JSON.stringify([document, variables, syntax_error])).not.toContain("hunter2");
     if (as_written) expect([masked, document.split("\n").length]).toEqual([true, text.split("\n").length]);
   });
+
+  it.each(["routes: [", "routes:\n  a: 'open", "routes:\n\ta: 1", "a: b: c", "routes: *absent"])(
+    "reports a syntax error instead of an empty configuration, as config_export does: %j",
+    async (text) => {
+      const { host, document, syntax_error } = await sourceOf(text);
+      expect([document, syntax_error]).toEqual(["", expect.stringMatching(/^config\.yml:\d+:\d+/)]);
+      await expect(host.execute(operations.configExport, {})).rejects.toThrow("config.yml");
+    },
+  );
 
   it("keeps the comments after a secret block", async () => {
     const commented = (secret: string) => withOptions(`a: 1\n# token:\n#   ${secret}\n# tls:\n#   required: true`);

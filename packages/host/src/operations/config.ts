@@ -1,5 +1,12 @@
 import { resolve } from "node:path";
-import { configurationSchema, listValues, maskSource, type Redactor, toCommand } from "@mqb/config";
+import {
+  configurationSchema,
+  type DocumentProblem,
+  listValues,
+  maskSource,
+  type Redactor,
+  toCommand,
+} from "@mqb/config";
 import { formatPath } from "@mqb/core";
 import { Document } from "yaml";
 import * as z from "zod";
@@ -41,6 +48,8 @@ export const configExport = defineOperation({
   output: z.object({ source: z.string(), document: verbatim(z.string()) }),
   async run(_, context) {
     const loaded = await load(context);
+    const syntaxErrors = syntaxErrorsOf(loaded);
+    if (syntaxErrors.length > 0) throw invalidConfiguration(loaded.name, syntaxErrors);
     return { source: loaded.name, document: toYaml(loaded, context.redactor) };
   },
 });
@@ -56,15 +65,27 @@ export const configSource = defineOperation({
     as_written: z.boolean().describe("False for a module or a file with errors: `document` is that of `config_export`"),
     masked: z.boolean().describe("`document` has *** in place of secrets, so it must not replace the file"),
     variables: verbatim(z.record(z.string(), z.string())).describe("Masked values, for `check` of an edited document"),
+    syntax_error: verbatim(z.string()).optional().describe("Why the file cannot be parsed. `document` is then empty."),
   }),
   async run(_, context) {
     const loaded = await load(context);
+    const [problem] = toProblems(syntaxErrorsOf(loaded), loaded.folder, context);
+    if (problem) {
+      const { name: source } = loaded;
+      return { source, document: "", as_written: false, masked: true, variables: {}, syntax_error: problem.text };
+    }
+
     const written = maskSource(loaded.configuration, loaded, context.redactor);
     const document = written?.text ?? toYaml(loaded, context.redactor);
     const masked = written?.isMasked ?? document.includes("***");
     return { source: loaded.name, document, as_written: !!written, masked, variables: written?.variables ?? {} };
   },
 });
+
+/** A file with such an error has no values, which must not be mistaken for an empty configuration. */
+function syntaxErrorsOf(loaded: LoadedConfiguration): DocumentProblem[] {
+  return errorsOf(loaded).filter(({ code }) => code === "MQB_CONFIG_SYNTAX");
+}
 
 function toYaml(loaded: LoadedConfiguration, redactor: Redactor): string {
   const document = new Document({});
