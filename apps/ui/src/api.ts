@@ -4,14 +4,19 @@ type Operations = typeof operations;
 export type Result<Name extends keyof Operations> = OutputOf<Operations[Name]>;
 export type Route = Result<"routeStatus">;
 
+/** The statuses of a request that would fail again. A route that is absent (404) or stopped (409) can come back. */
+const FINAL_STATUSES = [400, 401, 403, 413];
+
 export class ApiError extends Error {
   readonly hint: string | undefined;
   readonly code: string | undefined;
+  readonly isTransient: boolean;
 
-  constructor(message: string, hint?: string, code?: string) {
+  constructor(message: string, details: { hint?: string; code?: string; status?: number }) {
     super(message);
-    this.hint = hint;
-    this.code = code;
+    this.hint = details.hint;
+    this.code = details.code;
+    this.isTransient = !FINAL_STATUSES.includes(details.status ?? 0);
   }
 }
 
@@ -30,7 +35,7 @@ export async function loadReplicas(signal: AbortSignal): Promise<readonly string
 }
 
 export async function loadSession(signal: AbortSignal): Promise<{ readonly read_only?: boolean }> {
-  return await (await fetch(apiUrl("session"), { signal })).json();
+  return await fetchJson(apiUrl("session"), { signal });
 }
 
 /** Calls an operation of the host by its exported name. */
@@ -46,14 +51,13 @@ export async function call<Name extends keyof Operations>(
 }
 
 async function fetchJson<T>(url: string, request: RequestInit): Promise<T> {
-  const response = await fetch(url, request).catch(() => {
-    throw new ApiError("Cannot reach mqb.", "check that the process is running");
-  });
-  if (response.ok) return await response.json();
-  const body = await response.json().catch(() => undefined);
-  throw new ApiError(
-    body?.error?.message ?? `The server responded with status ${response.status}.`,
-    body?.error?.hint,
-    body?.error?.code,
-  );
+  const unreachable = (): never => {
+    throw new ApiError("Cannot reach mqb.", { hint: "check that the process is running" });
+  };
+  const response = await fetch(url, request).catch(unreachable);
+  if (response.ok) return await response.json().catch(unreachable);
+
+  const { status } = response;
+  const error = (await response.json().catch(() => undefined))?.error;
+  throw new ApiError(error?.message ?? `The server responded with status ${status}.`, { ...error, status });
 }

@@ -1,24 +1,35 @@
-import { loadSession } from "./api.ts";
-import { READ_ONLY_REASON, ReadOnly } from "./components/access.tsx";
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { loadSession, type Route } from "./api.ts";
+import { Access, READ_ONLY_REASON } from "./components/buttons.tsx";
 import { Empty } from "./components/feedback.tsx";
 import { Replicas, SelectedReplica } from "./components/replicas.tsx";
-import { linkTo, useLocation, useQuery } from "./hooks.ts";
-import { ConfigurationPage } from "./pages/configuration.tsx";
+import { formatTime } from "./format.ts";
+import { linkTo, useLocation } from "./location.ts";
+import { ConfigurationPage } from "./pages/configuration/page.tsx";
 import { RoutePage } from "./pages/route.tsx";
 import { RoutesPage } from "./pages/routes.tsx";
-import { type Status, useStatus } from "./status.ts";
+import { type Sample, type Status, useStatus } from "./status.ts";
 import { toggleTheme, useTheme } from "./theme.ts";
 
-const CONNECTION_LABELS = { connecting: "Connecting", live: "Live", lost: "Disconnected" };
+const CONNECTIONS = {
+  connecting: { label: "Connecting", tone: "neutral" },
+  live: { label: "Live", tone: "good" },
+  lost: { label: "Disconnected", tone: "bad" },
+};
 
 export function App() {
   const status = useStatus();
   const parameters = useLocation();
   const theme = useTheme();
-  const isReadOnly = useQuery(loadSession).data?.read_only === true;
+  const session = useQuery({ queryKey: ["session"], queryFn: ({ signal }) => loadSession(signal) });
+  const isReadOnly = session.data?.read_only === true;
+  const isDisconnected = status.connection === "lost";
+  const connection = CONNECTIONS[status.connection];
+  const lastUpdate = status.history.at(-1)?.time_ms;
   const onConfiguration = parameters.get("page") === "configuration";
   return (
-    <ReadOnly value={isReadOnly}>
+    <Access value={{ isReadOnly, isDisconnected }}>
       <header className="top">
         <span className="brand">
           <img src="icon.svg" alt="" width="24" height="24" /> mqb
@@ -31,24 +42,23 @@ export function App() {
             Configuration
           </a>
         </nav>
-        <span className={`badge ${status.connection === "lost" ? "bad" : "good"}`}>
-          {CONNECTION_LABELS[status.connection]}
-        </span>
+        <span className={`badge ${connection.tone}`}>{connection.label}</span>
         <button type="button" onClick={toggleTheme}>
           {theme === "dark" ? "Light theme" : "Dark theme"}
         </button>
       </header>
-      <main>
-        {status.connection === "lost" && (
+      <main className={isDisconnected ? "outdated" : undefined}>
+        {isDisconnected && (
           <p role="alert" className="notice bad">
-            The connection to mqb was lost, so the values below are out of date. Reconnecting…
+            The connection to mqb was lost. Reconnecting…
+            {lastUpdate !== undefined && ` The values below are from ${formatTime(lastUpdate, Date.now())}.`}
           </p>
         )}
         <SelectedReplica />
         {isReadOnly && <p className="notice neutral">{READ_ONLY_REASON}</p>}
         {onConfiguration ? <ConfigurationPage /> : <StatusPage status={status} parameters={parameters} />}
       </main>
-    </ReadOnly>
+    </Access>
   );
 }
 
@@ -64,6 +74,28 @@ function StatusPage({ status: { routes, history }, parameters }: { status: Statu
     );
   }
   const route = routes.find((candidate) => candidate.name === name);
-  if (!route) return <Empty title={`There is no route “${name}”`}>A reload may have removed it.</Empty>;
-  return <RoutePage key={name} route={route} history={history} tab={parameters.get("tab") ?? "overview"} />;
+  return (
+    <NamedRoute key={name} name={name} route={route} history={history} tab={parameters.get("tab") ?? "overview"} />
+  );
+}
+
+interface NamedRouteProps {
+  readonly name: string;
+  readonly route: Route | undefined;
+  readonly history: readonly Sample[];
+  readonly tab: string;
+}
+
+/** A route can be absent for a moment during a restart or reload. Its page is only hidden then, and keeps what was typed. */
+function NamedRoute({ name, route, ...page }: NamedRouteProps) {
+  const [lastSeen, setLastSeen] = useState(route);
+  if (route && route !== lastSeen) setLastSeen(route);
+  return (
+    <>
+      {!route && <Empty title={`There is no route “${name}”`}>A reload may have removed it.</Empty>}
+      <div className="stack" hidden={!route}>
+        {lastSeen && <RoutePage route={lastSeen} {...page} />}
+      </div>
+    </>
+  );
 }

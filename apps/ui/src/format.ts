@@ -11,6 +11,10 @@ export function formatCompact(value: number | null | undefined): string {
   return value === null || value === undefined ? "–" : COMPACT.format(value);
 }
 
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 export function plural(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
 }

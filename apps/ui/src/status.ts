@@ -1,8 +1,10 @@
-import { useEffect, useState } from "react";
+import { onlineManager, type QueryFunctionContext, useQuery } from "@tanstack/react-query";
 import { apiUrl, type Route } from "./api.ts";
 
 const HISTORY_LENGTH = 300;
 const RETRY_MS = 2000;
+/** mqb sends a status every second. After this long without one, it counts as disconnected. */
+const SILENCE_MS = 6000;
 /** Rates are averaged over this many samples, because batches arrive in bursts. */
 const WINDOW = 3;
 
@@ -19,42 +21,68 @@ export interface Sample {
   }[];
 }
 
+interface Feed {
+  readonly routes: readonly Route[];
+  readonly history: readonly Sample[];
+}
+
 export interface Status {
   readonly connection: "connecting" | "live" | "lost";
-  readonly routes?: readonly Route[];
+  readonly routes: readonly Route[] | undefined;
   readonly history: readonly Sample[];
 }
 
 export function useStatus(): Status {
-  const [status, setStatus] = useState<Status>({ connection: "connecting", history: [] });
-  useEffect(() => {
-    let source: EventSource;
-    let retry: number | undefined;
-    const connect = (): void => {
-      source = new EventSource(apiUrl("events"));
-      source.addEventListener("history", ({ data }) => setStatus((last) => ({ ...last, history: JSON.parse(data) })));
-      source.addEventListener("status", ({ data }) => {
-        const { routes, sample }: { routes: Route[]; sample: Sample } = JSON.parse(data);
-        setStatus(({ history }) => ({
-          connection: "live",
-          routes,
-          history: [...history, sample].slice(-HISTORY_LENGTH),
-        }));
-      });
-      // The browser does not reconnect by itself after an error response, such as a 502 from a proxy.
-      source.addEventListener("error", () => {
-        source.close();
-        setStatus((last) => ({ ...last, connection: "lost" }));
-        retry = window.setTimeout(connect, RETRY_MS);
-      });
-    };
-    connect();
-    return () => {
-      clearTimeout(retry);
-      source.close();
-    };
-  }, []);
-  return status;
+  const { data, isError, errorUpdateCount } = useQuery<Feed>({
+    queryKey: ["status"],
+    queryFn: followStatus,
+    // The query runs for as long as the stream is alive, so the interval only ever reconnects.
+    refetchInterval: RETRY_MS,
+    refetchIntervalInBackground: true,
+    retry: false,
+    networkMode: "always",
+    structuralSharing: false,
+  });
+  if (!data) return { connection: errorUpdateCount > 0 ? "lost" : "connecting", routes: undefined, history: [] };
+  return { connection: isError ? "lost" : "live", ...data };
+}
+
+/**
+ * Stores each status of the event stream as the query's data, and rejects when the stream breaks or falls silent.
+ * The other queries pause from then until the next status.
+ */
+function followStatus({ client, queryKey, signal }: QueryFunctionContext): Promise<never> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  const source = new EventSource(apiUrl("events"));
+  let history: Sample[] = [];
+  let watchdog = setTimeout(disconnect, SILENCE_MS);
+
+  function close(): void {
+    clearTimeout(watchdog);
+    source.close();
+  }
+  function disconnect(): void {
+    close();
+    onlineManager.setOnline(false);
+    // A request that was in flight may never get a response.
+    void client.cancelQueries({ fetchStatus: "fetching", predicate: (query) => query.queryKey[0] !== queryKey[0] });
+    reject(new Error("mqb does not respond"));
+  }
+
+  source.addEventListener("history", ({ data }) => {
+    history = JSON.parse(data);
+  });
+  source.addEventListener("status", ({ data }) => {
+    const { routes, sample }: { routes: Route[]; sample: Sample } = JSON.parse(data);
+    history = [...history, sample].slice(-HISTORY_LENGTH);
+    client.setQueryData<Feed>(queryKey, { routes, history });
+    onlineManager.setOnline(true);
+    clearTimeout(watchdog);
+    watchdog = setTimeout(disconnect, SILENCE_MS);
+  });
+  source.addEventListener("error", disconnect);
+  signal.addEventListener("abort", close);
+  return promise;
 }
 
 export type Values = (number | null)[];

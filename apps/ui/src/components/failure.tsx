@@ -1,6 +1,6 @@
 import type { Route } from "../api.ts";
 import { formatCount, formatDuration, formatTime, visible } from "../format.ts";
-import { isFailing } from "./feedback.tsx";
+import { healthOf } from "../health.ts";
 
 type Location = Pick<NonNullable<Route["failure"]>, "step" | "middleware">;
 
@@ -11,14 +11,25 @@ function nameOf({ step, middleware }: Location): string {
   return step ? PART_NAMES[step] : "route";
 }
 
+export function AttentionNotice({ route: { attention } }: { route: Route }) {
+  if (!attention) return null;
+  return (
+    <p role="status" className="notice warning">
+      <strong>The route needs attention</strong>
+      <span className="hint">{visible(attention.message)}</span>
+    </p>
+  );
+}
+
 /** @param now The server's time, so that the browser's clock does not matter. */
 export function FailureNotice({ route, now }: { route: Route; now: number }) {
   const { error, failure, state } = route;
   if (error === undefined) return null;
   if (!failure) {
+    const isFailing = healthOf(route).tone === "bad";
     return (
-      <p role="status" className={`notice ${isFailing(route) ? "bad" : "warning"}`}>
-        <strong>{isFailing(route) ? `Unhealthy (${state})` : "Last error"}</strong>
+      <p role="status" className={`notice ${isFailing ? "bad" : "warning"}`}>
+        <strong>{isFailing ? `Unhealthy (${state})` : "Last error"}</strong>
         <span className="hint">{visible(error)}</span>
       </p>
     );
@@ -27,7 +38,7 @@ export function FailureNotice({ route, now }: { route: Route; now: number }) {
   const retries: Partial<Record<Route["state"], string>> = {
     connecting: "Connecting now.",
     reconnecting: "Reconnecting now.",
-    running: "The route is connected, and has not recovered yet.",
+    running: route.paused ? "The route is paused." : "No attempt has succeeded since.",
     failed: "The route has ended and does not retry.",
   };
   return (
@@ -39,7 +50,7 @@ export function FailureNotice({ route, now }: { route: Route; now: number }) {
         <span className="hint">{visible(error)}</span>
       </p>
       <p className="muted">
-        Down for {formatDuration(now - since)}.{" "}
+        Failing for {formatDuration(now - since)}.{" "}
         {next === undefined ? retries[state] : `Next retry in ${formatDuration(Math.max(1000, next - now))}.`}
       </p>
     </div>

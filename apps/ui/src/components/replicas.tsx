@@ -1,25 +1,18 @@
-import { useCallback, useEffect } from "react";
+import { useQuery } from "@tanstack/react-query";
 import { call, loadReplicas, type Route, selectedReplica } from "../api.ts";
 import { formatCount, formatDuration } from "../format.ts";
-import { useQuery } from "../hooks.ts";
 import { ErrorNotice, HealthBadge } from "./feedback.tsx";
 
 const REFRESH_MS = 3000;
 
-/** Calls `refresh` some time after each result, so that requests to a slow replica do not pile up. */
-function usePolling<T>(load: (signal: AbortSignal) => Promise<T>) {
-  const outcome = useQuery(load);
-  const { pending, refresh } = outcome;
-  useEffect(() => {
-    const timer = pending ? undefined : setTimeout(refresh, REFRESH_MS);
-    return () => clearTimeout(timer);
-  }, [pending, refresh]);
-  return outcome;
-}
-
 /** The routes of every replica. Renders nothing unless replicas are configured. */
 export function Replicas() {
-  const { data: addresses = [], error } = usePolling(loadReplicas);
+  const { data: addresses = [], failureReason: error } = useQuery({
+    queryKey: ["replicas"],
+    queryFn: ({ signal }) => loadReplicas(signal),
+    // Without replicas in the configuration, the list stays empty until a restart.
+    refetchInterval: ({ state }) => (state.data?.length === 0 ? false : REFRESH_MS),
+  });
   if (addresses.length === 0) return <ErrorNotice error={error} />;
   return (
     <>
@@ -47,17 +40,17 @@ export function Replicas() {
 }
 
 function ReplicaRows({ address }: { address: string }) {
-  const load = useCallback(
-    (signal: AbortSignal) =>
+  const { data: routes = [], failureReason: error } = useQuery({
+    queryKey: ["replicas", address],
+    queryFn: ({ signal }) =>
       call("routesList", {}, AbortSignal.any([signal, AbortSignal.timeout(REFRESH_MS)]), address),
-    [address],
-  );
-  const { data: routes = [], error } = usePolling<readonly Route[]>(load);
-  if (routes.length === 0) return <ReplicaRow address={address} error={error} />;
+    refetchInterval: REFRESH_MS,
+  });
+  if (error || routes.length === 0) return <ReplicaRow address={address} error={error} />;
   return routes.map((route) => <ReplicaRow key={route.name} address={address} route={route} />);
 }
 
-function ReplicaRow({ address, route, error }: { address: string; route?: Route; error?: Error | undefined }) {
+function ReplicaRow({ address, route, error }: { address: string; route?: Route; error?: Error | null }) {
   const age = route?.lag?.oldest_age_ms;
   return (
     <tr>
@@ -68,7 +61,7 @@ function ReplicaRow({ address, route, error }: { address: string; route?: Route;
       <td className="health">
         {route && <HealthBadge route={route} />}
         {error && <span className="badge bad">Unreachable</span>}
-        {error && <span className="hint reason">{error.message}</span>}
+        {error && <span className="hint reason bad">{error.message}</span>}
       </td>
       <td className="number" data-label="Delivered">
         {formatCount(route?.messages["delivered"])}

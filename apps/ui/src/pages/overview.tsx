@@ -1,4 +1,4 @@
-import { useCallback } from "react";
+import { useQuery } from "@tanstack/react-query";
 import { call, type Result, type Route } from "../api.ts";
 import { Charts } from "../components/charts.tsx";
 import { RecentErrors } from "../components/failure.tsx";
@@ -6,10 +6,12 @@ import { MirrorTables } from "../components/tables.tsx";
 import { ErrorNotice } from "../components/feedback.tsx";
 import { Fields } from "../components/message.tsx";
 import { formatBytes, formatCount, plural, visible } from "../format.ts";
-import { useQuery } from "../hooks.ts";
 import { type Sample, seriesOf } from "../status.ts";
 
 type Step = Result<"routeExplain">["steps"][number];
+
+/** A reload of the configuration can replace the route at any time. */
+const REFRESH_MS = 3000;
 
 const STEP_KINDS = { source: "source", middleware: "step", handler: "handler", sink: "target", nested: "endpoint" };
 
@@ -21,7 +23,11 @@ const ROLES = {
 
 export function Overview({ route, history }: { route: Route; history: readonly Sample[] }) {
   const { name, messages, drops, reconnects, lag, recent_errors: errors } = route;
-  const { data, error } = useQuery(useCallback((signal) => call("routeExplain", { name }, signal), [name]));
+  const { data, failureReason: error } = useQuery({
+    queryKey: ["explanation", name],
+    queryFn: ({ signal }) => call("routeExplain", { name }, signal),
+    refetchInterval: REFRESH_MS,
+  });
   const retained = lag?.retained_bytes;
   const counts = Object.entries({ ...messages, reconnects });
   return (

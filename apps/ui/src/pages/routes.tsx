@@ -1,14 +1,15 @@
 import { useState } from "react";
 import type { Route } from "../api.ts";
 import { Charts, Sparkline } from "../components/charts.tsx";
-import { Empty, HealthBadge, healthOf, isFailing } from "../components/feedback.tsx";
+import { Empty, HealthBadge } from "../components/feedback.tsx";
 import { summarizeTables } from "../components/tables.tsx";
 import { formatBytes, formatCompact, formatCount, formatDuration, formatTime, plural, visible } from "../format.ts";
-import { linkTo } from "../hooks.ts";
+import { hasProblem, healthOf, matchesHealth } from "../health.ts";
+import { linkTo } from "../location.ts";
 import { type Sample, seriesOf } from "../status.ts";
 
 export function RoutesPage({ routes, history }: { routes: readonly Route[]; history: readonly Sample[] }) {
-  const failing = routes.filter(isFailing).length;
+  const failing = routes.filter(hasProblem).length;
   const [filter, setFilter] = useState("");
   const shown = routes.filter((route) => matches(route, filter));
   const hasRetry = routes.some(({ waiting }) => waiting);
@@ -71,14 +72,13 @@ export function RoutesPage({ routes, history }: { routes: readonly Route[]; hist
 
 function matches(route: Route, filter: string): boolean {
   const text = filter.trim().toLowerCase();
-  const [health] = healthOf(route);
-  // Only the start of the health counts, or "healthy" would also find the unhealthy routes.
-  if (health.toLowerCase().startsWith(text)) return true;
+  if (matchesHealth(route, text)) return true;
   return [route.name, route.input?.scheme, route.output?.scheme].some((name) => name?.toLowerCase().includes(text));
 }
 
 function RouteRow({ route, history, hasRetry }: { route: Route; history: readonly Sample[]; hasRetry: boolean }) {
-  const { name, input, output, messages, error, failure, lag, waiting } = route;
+  const { name, input, output, messages, failure, lag, waiting } = route;
+  const { tone, problem } = healthOf(route);
   const now = history.at(-1)?.time_ms ?? Date.now();
   const isCopying = input?.tables?.some(({ state }) => state !== "streaming");
   const { throughput } = seriesOf(history.slice(-60), name);
@@ -93,7 +93,7 @@ function RouteRow({ route, history, hasRetry }: { route: Route; history: readonl
         <HealthBadge route={route} />
         {failure && <span className="muted"> since {formatTime(failure.since_ms, history.at(-1)?.time_ms)}</span>}
         {isCopying && <span className="muted"> {summarizeTables(input!.tables!)}</span>}
-        {isFailing(route) && <span className="hint reason">{visible(error ?? "")}</span>}
+        {problem && <span className={`hint reason ${tone}`}>{visible(problem)}</span>}
       </td>
       <td className="number" data-label="Messages/s">
         <Sparkline values={throughput} /> <span className="rate">{formatCompact(throughput.at(-1))}</span>

@@ -1,9 +1,10 @@
+import { useMutation } from "@tanstack/react-query";
 import { call, type Result } from "../api.ts";
-import { ActionButton } from "../components/access.tsx";
+import { ActionButton } from "../components/buttons.tsx";
 import { ErrorNotice } from "../components/feedback.tsx";
 import { MessageView } from "../components/message.tsx";
 import { visible } from "../format.ts";
-import { linkTo, useAction } from "../hooks.ts";
+import { linkTo } from "../location.ts";
 
 const OUTCOMES: Record<Result<"routeSend">["outcome"], readonly [tone: string, text: string]> = {
   delivered: ["good", "Delivered: the target accepted the message."],
@@ -17,21 +18,21 @@ const OUTCOMES: Record<Result<"routeSend">["outcome"], readonly [tone: string, t
 };
 
 export function Send({ name }: { name: string }) {
-  const { run, data, error, pending } = useAction<Result<"routeSend">>();
-  const send = async (form: FormData): Promise<Result<"routeSend">> =>
-    await call("routeSend", {
-      name,
-      payload: form.get("payload") as string,
-      encoding: form.has("base64") ? "base64" : "utf8",
-      metadata: parseMetadata(form.get("metadata") as string),
-    });
+  const { mutate, data, error, isPending } = useMutation({
+    mutationFn: (form: FormData) =>
+      call("routeSend", {
+        name,
+        payload: form.get("payload") as string,
+        encoding: form.has("base64") ? "base64" : "utf8",
+        metadata: parseMetadata(form.get("metadata") as string),
+      }),
+  });
   return (
     <form
       className="card stack"
       onSubmit={(event) => {
         event.preventDefault();
-        const form = new FormData(event.currentTarget);
-        run(() => send(form));
+        mutate(new FormData(event.currentTarget));
       }}
     >
       <p className="muted">The message passes through every step and is written to the real target.</p>
@@ -47,8 +48,8 @@ export function Send({ name }: { name: string }) {
         <textarea name="metadata" rows={3} spellCheck={false} placeholder="content-type=application/json" />
       </label>
       <div className="toolbar">
-        <ActionButton type="submit" className="primary" aria-disabled={pending}>
-          {pending ? "Sending…" : "Send"}
+        <ActionButton type="submit" className="primary" isBlocked={isPending}>
+          {isPending ? "Sending…" : "Send"}
         </ActionButton>
       </div>
       <ErrorNotice error={error} />

@@ -1,4 +1,5 @@
-import { useEffect, useState } from "react";
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
 import { call, type Result } from "../api.ts";
 import { Empty, ErrorNotice } from "../components/feedback.tsx";
 import { Fields, MessageRow } from "../components/message.tsx";
@@ -6,43 +7,38 @@ import { formatTime, plural } from "../format.ts";
 
 const MAX_MESSAGES = 100;
 const POLL_INTERVAL_MS = 500;
+const WAIT_MS = 5000;
 
-type Messages = Result<"routeTap">["messages"];
+type Sample = Result<"routeTap">;
+
+/** The latest messages, newest first. mqb samples only while it is polled, so this continues in the background. */
+function useSample(name: string, filter: string) {
+  return useQuery({
+    queryKey: ["tap", name, filter],
+    async queryFn({ client, queryKey, signal }): Promise<Sample> {
+      const previous = client.getQueryData<Sample>(queryKey);
+      const next = await call("routeTap", { name, filter, after: previous?.cursor, wait_ms: WAIT_MS }, signal);
+      return {
+        messages: [...next.messages.toReversed(), ...(previous?.messages ?? [])].slice(0, MAX_MESSAGES),
+        cursor: next.cursor,
+        skipped: (previous?.skipped ?? 0) + next.skipped,
+      };
+    },
+    refetchInterval: POLL_INTERVAL_MS,
+    refetchIntervalInBackground: true,
+    structuralSharing: false,
+  });
+}
 
 export function Tap({ name }: { name: string }) {
-  const [following, setFollowing] = useState(true);
-  const [{ messages, skipped }, setSample] = useState({ messages: [] as Messages, skipped: 0 });
   const [filter, setFilter] = useState("");
-  const [error, setError] = useState<Error>();
-  useEffect(() => {
-    if (!following) return;
-    const controller = new AbortController();
-    const poll = async ({ signal } = controller): Promise<void> => {
-      let after: number | undefined;
-      while (!signal.aborted) {
-        try {
-          const result = await call("routeTap", { name, after, filter, wait_ms: 5000 }, signal);
-          const isFirst = after === undefined;
-          setSample((previous) => ({
-            messages: [...result.messages.toReversed(), ...(isFirst ? [] : previous.messages)].slice(0, MAX_MESSAGES),
-            skipped: (isFirst ? 0 : previous.skipped) + result.skipped,
-          }));
-          setError(undefined);
-          after = result.cursor;
-        } catch (thrown) {
-          if (!signal.aborted) setError(thrown as Error);
-          after = undefined;
-        }
-        await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-      }
-    };
-    void poll();
-    return () => controller.abort();
-  }, [name, following, filter]);
+  const [frozen, setFrozen] = useState<Sample>();
+  const { data: latest = { messages: [], cursor: 0, skipped: 0 }, failureReason: error } = useSample(name, filter);
+  const { messages, skipped } = frozen ?? latest;
+  const hasNewer = messages[0] !== latest.messages[0];
   const applyFilter = (text: string): void => {
-    if (text !== filter) setSample({ messages: [], skipped: 0 });
-    setFilter(text);
-    setFollowing(true);
+    setFilter(text.trim());
+    setFrozen(undefined);
   };
   return (
     <>
@@ -63,9 +59,10 @@ export function Tap({ name }: { name: string }) {
           onChange={({ target }) => target.value === "" && applyFilter("")}
         />
         <button type="submit">Filter</button>
-        <button type="button" onClick={() => setFollowing(!following)}>
-          {following ? "Freeze" : "Follow"}
+        <button type="button" onClick={() => setFrozen(frozen ? undefined : latest)}>
+          {frozen ? "Follow" : "Freeze"}
         </button>
+        {hasNewer && <span className="badge warning">Newer messages have arrived</span>}
         <span className="muted">
           A sample after the steps of the source, newest first.
           {skipped > 0 && ` ${plural(skipped, "message")} not ${filter === "" ? "sampled" : "shown"}.`}
@@ -80,10 +77,10 @@ export function Tap({ name }: { name: string }) {
         <div className="card list">
           {messages.map((message) => (
             <MessageRow
-              key={message.sequence}
+              key={`${message.received_at_ms} ${message.sequence}`}
               label={formatTime(message.received_at_ms)}
               message={message}
-              onOpen={() => setFollowing(false)}
+              onOpen={() => setFrozen(frozen ?? latest)}
             >
               <Fields entries={[["Message id", message.id]]} />
             </MessageRow>

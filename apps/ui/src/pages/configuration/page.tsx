@@ -1,71 +1,76 @@
-import { useCallback, useEffect, useRef, useState } from "react";
-import { call, type Result } from "../api.ts";
-import { ActionButton } from "../components/access.tsx";
-import { ErrorNotice } from "../components/feedback.tsx";
-import { plural } from "../format.ts";
-import { useAction, useQuery } from "../hooks.ts";
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { call, type Result } from "../../api.ts";
+import { ActionButton } from "../../components/buttons.tsx";
+import { ErrorNotice } from "../../components/feedback.tsx";
+import { useDraft } from "./draft.ts";
+import { Editor } from "./editor.tsx";
+import { MASK, type Source } from "./validate.ts";
 
-const DEBOUNCE_MS = 400;
-const TONES = { error: "bad", warning: "warning", note: "neutral" };
-
-const DRAFT_KEY = "mqb-draft";
-const MASK = "***";
-/** Stands in for `${env:…}` and `${file:…}`, which the server does not resolve for a draft. */
-const HIDDEN = "MQB_HIDDEN";
-const SERVER_REFERENCE = /\$\{(?:env|file):[^}\n]*\}/g;
-
-type Source = Result<"configSource">;
-
-const loadConfiguration = (signal: AbortSignal) => call("configSource", {}, signal);
-
-/** The draft lasts as long as the browser's tab. */
-function useDraft(): [string | undefined, (text: string | undefined) => void] {
-  const [draft, setDraft] = useState(() => sessionStorage.getItem(DRAFT_KEY) ?? undefined);
-  const store = (text: string | undefined): void => {
-    setDraft(text);
-    if (text === undefined) sessionStorage.removeItem(DRAFT_KEY);
-    else sessionStorage.setItem(DRAFT_KEY, text);
-  };
-  return [draft, store];
-}
+/** Longer than on other pages, because the process parses and checks the file each time. */
+const REFRESH_MS = 10_000;
 
 export function ConfigurationPage() {
-  const { data: source, error, refresh } = useQuery(loadConfiguration);
-  const reload = useAction<Result<"configReload">>();
-  const [draft, setDraft] = useDraft();
-  const text = draft ?? source?.document ?? "";
+  const client = useQueryClient();
+  const { data: source, failureReason: error } = useQuery({
+    queryKey: ["configuration", "source"],
+    queryFn: ({ signal }) => call("configSource", {}, signal),
+    refetchInterval: REFRESH_MS,
+  });
+  const reload = useMutation({
+    mutationFn: () => call("configReload", {}),
+    onSettled: () => void client.invalidateQueries({ queryKey: ["configuration"] }),
+  });
   return (
     <>
       <div className="toolbar">
         <h1>Configuration</h1>
-        <span className="muted">{source?.source}</span>
-        {draft !== undefined && draft !== source?.document && (
-          <>
-            <span className="badge warning">Draft</span>
-            <button type="button" onClick={() => setDraft(undefined)}>
-              Discard draft
-            </button>
-          </>
-        )}
-        <ActionButton
-          className="end"
-          aria-disabled={reload.pending}
-          onClick={() => reload.run(() => call("configReload", {}).finally(refresh))}
-        >
+        <span className="muted wraps">{source?.source}</span>
+        <ActionButton className="end" isBlocked={reload.isPending} onClick={() => reload.mutate()}>
           Reload from file
         </ActionButton>
       </div>
       <p className="muted">Try changes here, make them in the file and reload. The console does not save a draft.</p>
-      {source && <CopyWarning source={source} text={text} />}
-      <ErrorNotice error={reload.error ?? error} />
+      <ErrorNotice error={reload.error} />
+      <ErrorNotice error={error} />
       {reload.data && <Changes changes={reload.data} />}
-      {(source ?? error) && (
-        <Editor
-          text={text}
-          source={source}
-          onChange={(next) => setDraft(next === source?.document ? undefined : next)}
-        />
+      {source?.syntax_error !== undefined && (
+        <p role="alert" className="notice bad">
+          <strong>The file has a syntax error.</strong> It cannot be shown, because mqb cannot find the secrets in it.
+          <span className="hint">{source.syntax_error}</span>
+        </p>
       )}
+      {source && source.syntax_error === undefined && <Document source={source} />}
+    </>
+  );
+}
+
+/** The file, or the user's draft of it. A draft of an earlier version is set aside, so that it never hides a change. */
+function Document({ source }: { source: Source }) {
+  const [draft, setDraft] = useDraft();
+  const base = source.document;
+  const isCurrent = draft?.base === base;
+  const text = isCurrent ? draft.text : base;
+  const edit = (next: string): void => setDraft(next === base ? undefined : { text: next, base });
+  return (
+    <>
+      <CopyWarning source={source} text={text} />
+      <div className="toolbar draft">
+        <span className={`badge ${isCurrent ? "warning" : "neutral"}`}>{isCurrent ? "Draft" : "File"}</span>
+        {draft && !isCurrent && draft.text !== base && (
+          <>
+            <span role="status">The file has changed since you made your draft.</span>
+            <button type="button" onClick={() => edit(draft.text)}>
+              Restore draft
+            </button>
+          </>
+        )}
+        {draft && draft.text !== base && (
+          <button type="button" onClick={() => setDraft(undefined)}>
+            Discard draft
+          </button>
+        )}
+      </div>
+      <Editor text={text} source={source} onChange={edit} />
     </>
   );
 }
@@ -82,31 +87,6 @@ function CopyWarning({ source, text }: { source: Source; text: string }) {
   );
 }
 
-/** Validates the file itself if it is unchanged. In a draft, an error about a masked value is only a note. */
-async function validate(document: string, source: Source | undefined, signal: AbortSignal) {
-  if (source?.as_written && document === source.document) {
-    const result = await call("check", {}, signal);
-    const problems = result.problems.map((one) => (one.source === source.source ? one : { ...one, line: 0 }));
-    return { ...result, problems };
-  }
-  const variables: Record<string, string> = { ...source?.variables, [HIDDEN]: MASK };
-  const submitted = document.replace(SERVER_REFERENCE, () => `\${${HIDDEN}}`);
-  const result = await call("check", { document: submitted, variables }, signal);
-  const lines = submitted.split("\n");
-  const isMasked = ({ line, column }: (typeof result.problems)[number]): boolean => {
-    // From the key or value that the problem points to, up to the next member.
-    const value = /^(?:\$\{[^}]*\}|[^,{}])*/.exec(lines[line - 1]?.slice(column - 1) ?? "")![0];
-    return value.replace(/\$\{?(\w+)/g, (written, name: string) => variables[name] ?? written).includes(MASK);
-  };
-  const problems = result.problems.map((one) =>
-    one.level === "error" && isMasked(one)
-      ? { ...one, level: "note" as const, hint: "the value is masked here, so this may not apply to the file" }
-      : one,
-  );
-  const errors = problems.filter(({ level }) => level === "error").length;
-  return { ...result, problems, errors };
-}
-
 function Changes({ changes: { added, changed, removed, failed } }: { changes: Result<"configReload"> }) {
   const parts = Object.entries({ added, restarted: changed, removed })
     .filter(([, names]) => names.length > 0)
@@ -120,69 +100,5 @@ function Changes({ changes: { added, changed, removed, failed } }: { changes: Re
         </span>
       ))}
     </p>
-  );
-}
-
-interface EditorProps {
-  readonly text: string;
-  readonly source: Source | undefined;
-  readonly onChange: (text: string) => void;
-}
-
-function Editor({ text, source, onChange }: EditorProps) {
-  const input = useRef<HTMLTextAreaElement>(null);
-  const [document, setDocument] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setDocument(text), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  const { data, error, pending } = useQuery(
-    useCallback((signal) => validate(document, source, signal), [document, source]),
-  );
-  const lines = text.split("\n");
-  const invalidLines = new Set(data?.problems.filter(({ level }) => level === "error").map(({ line }) => line));
-  const goTo = (line: number, column: number): void => {
-    const offset = lines.slice(0, line - 1).reduce((total, { length }) => total + length + 1, column - 1);
-    input.current?.setSelectionRange(offset, offset);
-    input.current?.focus();
-  };
-  const failure = data?.errors === 0 ? "Masked values prevent a full check" : plural(data?.errors ?? 1, "error");
-  const summary = data?.ok ? `Valid: ${plural(data.routes.length, "route")}` : failure;
-  return (
-    <div className="columns wide">
-      <div className="card editor">
-        <div aria-hidden="true">
-          {Array.from(lines, (_, index) => index + 1).map((line) => (
-            <div key={line} className={invalidLines.has(line) ? "invalid" : undefined}>
-              {line}
-            </div>
-          ))}
-        </div>
-        <textarea
-          ref={input}
-          aria-label="Configuration in YAML"
-          value={text}
-          rows={Math.max(20, lines.length + 1)}
-          wrap="off"
-          spellCheck={false}
-          onChange={({ target }) => onChange(target.value)}
-        />
-      </div>
-      <section className="card stack sticky">
-        <h2 aria-live="polite">{pending || document !== text ? "Validating…" : summary}</h2>
-        <ErrorNotice error={error} />
-        {data?.problems.map(({ level, line, column, message, hint, text: key }) => (
-          <div key={key} className={`notice ${TONES[level]}`}>
-            {line > 0 && (
-              <button type="button" className="link" onClick={() => goTo(line, column)}>
-                Line {line}
-              </button>
-            )}{" "}
-            {level}: {message}
-            {hint && <span className="hint">Hint: {hint}</span>}
-          </div>
-        ))}
-      </section>
-    </div>
   );
 }
