@@ -65,7 +65,7 @@ function toCounters({ name, messages, lag, failure }: Routes[number]): Sample["r
   const sum = (...outcomes: string[]): number => outcomes.reduce((total, key) => total + (messages[key] ?? 0), 0);
   return {
     name,
-    delivered: sum("delivered", "replied"),
+    delivered: sum("delivered"),
     errors: sum("dead_lettered", "rejected", "dropped", "nacked"),
     lag: lag?.messages ?? null,
     lag_bytes: lag?.bytes ?? null,

@@ -13,6 +13,9 @@ const AGE_STEPS = [
   0.5, 1, 2, 5, 10, 15, 60, 120, 300, 900, 3600, 7200, 21_600, 86_400, 604_800, 8_640_000, 864_000_000,
 ];
 
+/** Whole numbers of bytes: 1, 2, 5, 10, 20 and so on. */
+const BYTE_STEPS = Array.from({ length: 15 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
+
 const DAY_SECONDS = 86_400;
 /** In seconds. A tab that was suspended can have samples that are days apart. */
 const TIME_STEPS = [
@@ -143,6 +146,7 @@ function plotOptions(element: HTMLElement, color: string, format: (value: number
       {
         ...axis,
         size: format === formatCompact ? 40 : 52,
+        ...(format === formatBytes && { incrs: BYTE_STEPS }),
         ...(format === formatAge && { incrs: AGE_STEPS }),
         grid: { stroke: css("--border"), width: 1 },
         values: (_, ticks) => ticks.map((tick) => format(tick)),

@@ -1,6 +1,7 @@
 import type { Route } from "../api.ts";
 import { formatCount, formatDuration, formatTime, visible } from "../format.ts";
 import { healthOf } from "../health.ts";
+import { linkTo } from "../location.ts";
 
 type Location = Pick<NonNullable<Route["failure"]>, "step" | "middleware">;
 
@@ -11,12 +12,17 @@ function nameOf({ step, middleware }: Location): string {
   return step ? PART_NAMES[step] : "route";
 }
 
-export function AttentionNotice({ route: { attention } }: { route: Route }) {
+export function AttentionNotice({ route: { name, attention, input, messages } }: { route: Route }) {
   if (!attention) return null;
+  const hasLetters = attention.reason === "rejecting" && (messages["dead_lettered"] ?? 0) > 0;
   return (
     <p role="status" className="notice warning">
       <strong>The route needs attention</strong>
-      <span className="hint">{visible(attention.message)}</span>
+      <span className="hint">
+        {visible(attention.message)}{" "}
+        {attention.reason === "source_missing" && input && <code>{visible(input.label)}</code>}
+        {hasLetters && <a href={linkTo({ route: name, tab: "dead-letters" })}>See why.</a>}
+      </span>
     </p>
   );
 }
@@ -38,9 +44,10 @@ export function FailureNotice({ route, now }: { route: Route; now: number }) {
   const retries: Partial<Record<Route["state"], string>> = {
     connecting: "Connecting now.",
     reconnecting: "Reconnecting now.",
-    running: route.paused ? "The route is paused." : "No attempt has succeeded since.",
+    running: "The route keeps trying.",
     failed: "The route has ended and does not retry.",
   };
+  const retry = next === undefined ? retries[state] : `Next retry in ${formatDuration(Math.max(1000, next - now))}.`;
   return (
     <div className="notice bad">
       <p role="status">
@@ -51,7 +58,7 @@ export function FailureNotice({ route, now }: { route: Route; now: number }) {
       </p>
       <p className="muted">
         Failing for {formatDuration(now - since)}.{" "}
-        {next === undefined ? retries[state] : `Next retry in ${formatDuration(Math.max(1000, next - now))}.`}
+        {route.paused && !route.finished ? "The route is paused." : retry}
       </p>
     </div>
   );

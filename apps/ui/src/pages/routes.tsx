@@ -82,7 +82,7 @@ function RouteRow({ route, history, hasRetry }: { route: Route; history: readonl
   const now = history.at(-1)?.time_ms ?? Date.now();
   const isCopying = input?.tables?.some(({ state }) => state !== "streaming");
   const { throughput } = seriesOf(history.slice(-60), name);
-  const { delivered = 0, replied = 0, dropped = 0, rejected = 0 } = messages;
+  const { delivered = 0, dropped = 0, rejected = 0 } = messages;
   return (
     <tr>
       <th scope="row">
@@ -99,7 +99,7 @@ function RouteRow({ route, history, hasRetry }: { route: Route; history: readonl
         <Sparkline values={throughput} /> <span className="rate">{formatCompact(throughput.at(-1))}</span>
       </td>
       <td className="number" data-label="Delivered">
-        {formatCount(delivered + replied)}
+        {formatCount(delivered)}
       </td>
       {hasRetry && (
         <td className="number" data-label="Waiting">

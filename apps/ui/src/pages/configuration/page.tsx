@@ -11,7 +11,7 @@ const REFRESH_MS = 10_000;
 
 export function ConfigurationPage() {
   const client = useQueryClient();
-  const { data: source, failureReason: error } = useQuery({
+  const { data: source, failureReason: error, isError } = useQuery({
     queryKey: ["configuration", "source"],
     queryFn: ({ signal }) => call("configSource", {}, signal),
     refetchInterval: REFRESH_MS,
@@ -39,7 +39,7 @@ export function ConfigurationPage() {
           <span className="hint">{source.syntax_error}</span>
         </p>
       )}
-      {source && source.syntax_error === undefined && <Document source={source} />}
+      {source && !isError && source.syntax_error === undefined && <Document source={source} />}
     </>
   );
 }

@@ -69,7 +69,7 @@ export function useWholePayload({ route, peeks }: Store, { id, truncated }: Lett
       return letter.payload;
     },
     enabled: truncated,
-    staleTime: "static",
+    staleTime: Number.POSITIVE_INFINITY,
     ...(peeks && { retry: false }),
   });
 }
