@@ -749,6 +749,9 @@ importers:
       '@mqb/core':
         specifier: workspace:*
         version: link:../core
+      '@mqb/expression':
+        specifier: workspace:*
+        version: link:../../plugins/expression
       '@mqb/file':
         specifier: workspace:*
         version: link:../../plugins/file
@@ -758,6 +761,9 @@ importers:
       '@mqb/kafka':
         specifier: workspace:*
         version: link:../../plugins/kafka
+      '@mqb/lookup':
+        specifier: workspace:*
+        version: link:../../plugins/lookup
       '@mqb/postgres':
         specifier: workspace:*
         version: link:../../plugins/postgres

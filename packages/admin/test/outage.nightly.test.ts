@@ -1,12 +1,11 @@
 import { randomUUID } from "node:crypto";
-import { join } from "node:path";
 import { FaultProxy } from "@mqb/testkit";
 import pg from "pg";
-import { chromium, type Page } from "playwright-core";
 import { expect, it, onTestFinished } from "vitest";
+import { expectFits, openPage } from "./console/browser.ts";
 import { serveConfiguration } from "./support.ts";
 
-const { MQB_TEST_POSTGRES_URL = "", MQB_TEST_KAFKA_URL, MQB_TEST_CHROMIUM_URL, MQB_SCREENSHOTS } = process.env;
+const { MQB_TEST_POSTGRES_URL = "", MQB_TEST_KAFKA_URL } = process.env;
 const WAIT = { timeout: 120_000, interval: 500 };
 
 const CONFIGURATION = `# The shop's routes. The passwords come from the environment.
@@ -58,21 +57,6 @@ async function database(name: string) {
   return { url: url.href, proxy, proxied: url.href.replace(`:${url.port}/`, `:${proxy.address.port}/`) };
 }
 
-/** Checks that the page fits a phone and a desktop. With MQB_SCREENSHOTS, saves it in that directory in both themes. */
-async function inspect(page: Page, name: string): Promise<void> {
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 640 });
-    await expect.poll(() => page.evaluate("document.documentElement.scrollWidth"), WAIT).toBeLessThanOrEqual(width);
-    for (const colorScheme of MQB_SCREENSHOTS ? (["dark", "light"] as const) : []) {
-      await page.emulateMedia({ colorScheme });
-      await page.getByRole("button", { name: colorScheme === "dark" ? "Light theme" : "Dark theme" }).waitFor();
-      // A full-page screenshot would be cut by the width of the scroll bar.
-      await page.setViewportSize({ width, height: await page.evaluate<number>("document.body.scrollHeight + 1") });
-      await page.screenshot({ path: join(MQB_SCREENSHOTS!, `${name}-${width}-${colorScheme}.png`) });
-    }
-  }
-}
-
 it("shows a mirror's first copy, and a lag that grows while the sink is down", async () => {
   const id = randomUUID().slice(0, 8);
   const [shop, mirror, reports] = [
@@ -81,17 +65,11 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
     await database(`reports_${id}`),
   ];
   await query(reports.url, "CREATE TABLE orders (id bigint, store integer CHECK (store > 0))");
-  for (const [table, rows] of Object.entries({ countries: 200, customers: 100_000, invoices: 5000 })) {
+  for (const [table, count] of Object.entries({ countries: 200, customers: 100_000, invoices: 5000 })) {
     await query(shop.url, `CREATE TABLE ${table} (id integer PRIMARY KEY, name text)`);
-    await query(shop.url, `INSERT INTO ${table} SELECT n, md5(n::text) FROM generate_series(1, ${rows}) n`);
+    await query(shop.url, `INSERT INTO ${table} SELECT n, md5(n::text) FROM generate_series(1, ${count}) n`);
     await query(shop.url, `ANALYZE ${table}`);
   }
-  const browser = await chromium.connectOverCDP(MQB_TEST_CHROMIUM_URL!, WAIT);
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(WAIT.timeout);
-  const click = (role: "link" | "button", name: string) => page.getByRole(role, { name, exact: true }).click();
-  const shows = (text: string | RegExp) => page.getByText(text).first().waitFor();
 
   // The copy takes more than a minute at this rate.
   mirror.proxy.slow(40_000);
@@ -103,14 +81,14 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
     MIRROR_URL: mirror.proxied,
     ORDERS_URL: reports.proxied,
   });
-  await page.goto(`${url}#route=shop-mirror`);
+  const { page, rows, click, shows } = await openPage(`${url}#route=shop-mirror`);
   const table = (name: string) => page.locator(".mirrored", { hasText: `public.${name}` }).textContent();
   const copied = async () => numberIn(/([\d,]+) of about 100,000 rows/.exec(`${await table("customers")}`)?.[1]);
   await expect.poll(copied, WAIT).toBeGreaterThan(0);
   await expect.poll(copied, WAIT).toBeGreaterThan(await copied());
   expect(await table("countries")).toContain("Copied");
   expect(await table("invoices")).toMatch(/WaitingAbout 5,000 rows/);
-  await inspect(page, "mirror");
+  await expectFits(page, "shop-mirror");
   mirror.proxy.slow(undefined);
   await shows("3 of 3 tables copied");
   expect(await query(mirror.url, "SELECT count(*) FROM customers")).toEqual([{ count: "100000" }]);
@@ -118,17 +96,17 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   await page.goto(`${url}#route=orders&tab=tap`);
   await page.getByLabel("Filter").fill('"store":7}');
   await click("button", "Filter");
-  await expect.poll(() => page.locator("summary").count(), WAIT).toBeGreaterThan(2);
-  for (const row of await page.locator("summary").allTextContents()) expect(row).toContain('"store":7}');
-  await inspect(page, "tap");
+  await expect.poll(() => rows.count(), WAIT).toBeGreaterThan(2);
+  for (const row of await rows.allTextContents()) expect(row).toContain('"store":7}');
+  await expectFits(page, "shop-tap");
   await click("link", "Send a message");
   await page.getByLabel("Payload").fill('{"id":0,"store":0}');
   await click("button", "Send");
   await shows("Dead-lettered");
-  await inspect(page, "send");
+  await expectFits(page, "shop-send");
   await click("link", "Dead letters");
   await shows("violates check constraint");
-  await inspect(page, "dead-letters");
+  await expectFits(page, "shop-dead-letters");
 
   await click("link", "Overview");
   await reports.proxy.refuse();
@@ -142,10 +120,10 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   await expect.poll(lag, WAIT).toBeGreaterThan(100);
   await expect.poll(lag, WAIT).toBeGreaterThan((await lag()) + 300);
   expect(await chart("Oldest undelivered")).toMatch(/\d\d s|min/);
-  await inspect(page, "outage");
+  await expectFits(page, "shop-outage");
   await click("link", "Routes");
   await page.getByRole("row", { name: /orders.*Unhealthy since.* behind/ }).waitFor();
-  await inspect(page, "routes");
+  await expectFits(page, "shop-routes");
 
   await reports.proxy.accept();
   await click("link", "orders");
@@ -158,7 +136,7 @@ it("shows a mirror's first copy, and a lag that grows while the sink is down", a
   await editor.fill(CONFIGURATION.replace("batch_size: 4", "batch_size: 8"));
   await shows(/^Draft$/);
   await shows("Valid: 3 routes");
-  await inspect(page, "configuration");
+  await expectFits(page, "shop-configuration");
   expect(await page.getByText("plain text").count()).toBe(0);
 });
 

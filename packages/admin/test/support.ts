@@ -35,9 +35,15 @@ export async function serveKeyed(sinkUrl: string, options: Partial<AdminOptions>
 async function serveOrders(configuration: string, options: Partial<AdminOptions>) {
   const served = await serveConfiguration(configuration, { SINK_PASSWORD: SECRET }, options);
   await expect.poll(() => served.host.execute(operations.routesList, {})).toMatchObject([{ state: "running" }]);
-  const produce = (line: string | Uint8Array): void =>
-    appendFileSync(join(served.cwd, "in.txt"), Buffer.concat([Buffer.from(line), Buffer.from("\n")]));
-  return { ...served, produce };
+  return served;
+}
+
+/** Serves routes that can read `in.txt`, once they are all running. */
+export async function serveRoutes(routes: Readonly<Record<string, object>>) {
+  const served = await serveConfiguration(JSON.stringify({ routes }, null, 2), {});
+  const states = async () => (await served.host.execute(operations.routesList, {})).map(({ state }) => state);
+  await expect.poll(states).toEqual(Object.keys(routes).map(() => "running"));
+  return served;
 }
 
 /** Runs a configuration in a directory with an empty `in.txt`, and serves it until the test ends. */
@@ -77,5 +83,7 @@ export async function serveConfiguration(
     await done;
     rmSync(cwd, { recursive: true, force: true });
   });
-  return { host, cwd, server, url: server.url.replace("0.0.0.0", "127.0.0.1") };
+  const produce = (line: string | Uint8Array): void =>
+    appendFileSync(join(cwd, "in.txt"), Buffer.concat([Buffer.from(line), Buffer.from("\n")]));
+  return { host, cwd, server, produce, url: server.url.replace("0.0.0.0", "127.0.0.1") };
 }

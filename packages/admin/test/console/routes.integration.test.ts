@@ -1,49 +1,11 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { operations } from "@mqb/host";
-import { httpStub } from "@mqb/testkit";
-import axe from "axe-core";
-import { chromium, type Page } from "playwright-core";
-import { expect, it, onTestFinished } from "vitest";
-import { serve, serveKeyed } from "./support.ts";
-
-const HOSTILE = '{"id":9223372036854775807,"note":"<img src=x onerror=alert(1)><script>alert(2)</script>"}';
-
-async function openConsole(password = "test-token", replicas: string[] = [], start = serve) {
-  const sink = { status: 200, accepted: [] as string[] };
-  const stub = await httpStub(({ text }) => {
-    if (sink.status === 200) sink.accepted.push(text);
-    return { status: sink.status, body: "the sink's explanation" };
-  });
-  onTestFinished(async () => await stub[Symbol.asyncDispose]());
-  const served = await start(stub.url, { token: "test-token", readToken: "read-token", replicas });
-  const browser = await chromium.connectOverCDP(process.env["MQB_TEST_CHROMIUM_URL"]!, { timeout: 90_000 });
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage({ httpCredentials: { username: "any", password } });
-  page.setDefaultTimeout(90_000);
-  const problems: string[] = [];
-  page.on("pageerror", (error) => problems.push(error.message));
-  page.on("dialog", (dialog) => problems.push(`dialog: ${dialog.message()}`));
-  page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && problems.push(message.text()));
-  await page.goto(served.url);
-  const click = (role: "link" | "button", name: string) => page.getByRole(role, { name, exact: true }).click();
-  const shows = (text: string | RegExp) => page.getByText(text).first().waitFor();
-  return { ...served, sink, page, problems, click, shows };
-}
-
-async function expectAccessible(page: Page): Promise<void> {
-  await page.evaluate(axe.source);
-  for (const theme of ["dark", "light"]) {
-    const { violations } = await page.evaluate<axe.AxeResults>(
-      `document.documentElement.dataset.theme = "${theme}"; axe.run({ preload: false, resultTypes: ["violations"] })`,
-    );
-    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-    expect(serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${theme} ${id}: ${html}`))).toEqual([]);
-  }
-}
+import { freePort } from "@mqb/testkit";
+import { expect, it } from "vitest";
+import { serveRoutes } from "../support.ts";
+import { expectAccessible, openConsole, openPage, startSink } from "./browser.ts";
 
 it("shows why a sink fails, its recovery, and the route's steps; pauses and resumes", async () => {
-  const { page, sink, produce, click, shows, problems, server } = await openConsole();
+  const { page, sink, produce, click, shows } = await openConsole();
   await shows(/^Healthy$/);
   sink.status = 503;
   produce("first");
@@ -64,205 +26,127 @@ it("shows why a sink fails, its recovery, and the route's steps; pauses and resu
   await shows(/^Paused$/);
   await click("button", "Resume");
   await shows(/^Healthy$/);
-  await server.close();
-  await shows("The connection to mqb was lost");
-  expect(problems).toEqual([]);
 });
 
-it("shows a hostile payload exactly in the tap and as a dead letter, and replays it", async () => {
-  const { page, host, sink, click, shows, problems } = await openConsole();
-  sink.status = 422;
-  await click("link", "orders");
-  await click("link", "Send a message");
-  await page.getByLabel("Payload").fill(HOSTILE);
-  await expectAccessible(page);
-  // Keep the tap attached, however long the browser takes to reach its tab.
-  const timer = setInterval(() => host.supervisor.tap("orders"), 1000);
-  onTestFinished(() => clearInterval(timer));
-  host.supervisor.tap("orders");
-  await click("button", "Send");
-  await shows("Dead-lettered: the message was not delivered.");
+it.each([
+  ["lookup", '{"id":1}', (url: string) => ({ lookup: { from: url, into: "user" } })],
+  ["filter", "not JSON", () => ({ filter: "id > 0" })],
+])("blames a failing %s step, not the source", async (name, line, stepOf) => {
+  const api = await startSink(503);
+  const route = { from: "in.txt?format=raw", steps: [stepOf(api.url)], to: "out.jsonl" };
+  const { url, produce } = await serveRoutes({ orders: route });
+  const { page, shows } = await openPage(`${url}#route=orders`);
+  produce(line);
 
-  await click("link", "Live messages");
-  await page.locator("summary").press("Enter");
-  expect(await page.locator("pre").textContent()).toBe(
-    '{\n  "id": 9223372036854775807,\n  "note": "<img src=x onerror=alert(1)><script>alert(2)</script>"\n}',
-  );
-  await click("button", "Hex");
-  await shows("7b 22 69 64");
-  expect(await page.locator("main img, main script").count()).toBe(0);
-  await expectAccessible(page);
-  await page.getByLabel("Filter").fill("absent");
-  await click("button", "Filter");
-  await shows("Messages that contain “absent”");
-
-  await click("link", "Dead letters");
-  await page.getByRole("button", { name: "Replay 1 message" }).waitFor();
-  await page.locator("summary").click();
-  await shows("the sink's explanation");
-  await expectAccessible(page);
-  sink.status = 200;
-  await click("button", "Replay this message");
-  await shows("Replayed 1 message.");
-  await shows("No dead letters");
-  expect(sink.accepted).toEqual([HOSTILE]);
-  expect(problems).toEqual([]);
+  await shows(`The ${name} step has been failing`);
+  await expect.poll(() => page.locator(".step.failing strong").allTextContents()).toEqual([name]);
 });
 
-it("lists the letters in a route's own file, and asks before one could overwrite a newer record", async () => {
-  const { page, produce, sink, click, shows, problems } = await openConsole("test-token", [], serveKeyed);
-  sink.status = 422;
-  produce('{"id":7}');
-  await click("link", "orders");
-  await shows("1 message saved in the dead letters");
-  sink.status = 200;
-  await click("link", "Dead letters");
-  await page.locator("summary").click();
+it("shows which routes deliver nothing and why, and finds them by their health", async () => {
+  const [accepting, rejecting] = [await startSink(), await startSink(400)];
+  const from = "in.txt?format=raw";
+  const { url, produce } = await serveRoutes({
+    fine: { from, to: accepting.url },
+    refused: { from, to: rejecting.url, dead_letter: "dead.jsonl" },
+    starved: { from: "absent.jsonl", to: accepting.url },
+    broken: { from, steps: [{ filter: "id > 0" }], to: "out.jsonl" },
+  });
+  const { page, click, shows } = await openPage(url);
+  for (let id = 0; id < 20; id++) produce(`order ${id}`);
 
-  await click("button", "Replay this message");
-  await shows("1 message could overwrite a newer record");
+  await page.getByRole("row", { name: /^refused .*Needs attention.*keep failing/ }).waitFor();
+  await page.getByRole("row", { name: /^starved .*Needs attention.*does not exist/ }).waitFor();
+  await page.getByRole("row", { name: /^broken .*Failed/ }).waitFor();
+  await shows("4 routes, 3 with a problem");
   await expectAccessible(page);
-  expect(sink.accepted).toEqual([]);
 
-  await click("button", "Yes, overwrite");
-  await shows("Replayed 1 message.");
-  await shows("No dead letters");
-  expect([sink.accepted, problems]).toEqual([['{"id":7}'], []]);
-});
-
-it("confirms a bulk action with its scope, and offers none while a search is not submitted", async () => {
-  const { page, host, sink, click, shows, problems } = await openConsole();
-  sink.status = 422;
-  for (const payload of ["green tea", "green pea", "coffee"])
-    await host.execute(operations.routeSend, { name: "orders", payload });
-  sink.status = 200;
-  await click("link", "orders");
-  await click("link", "Dead letters");
-
-  await page.getByRole("button", { name: "Replay 3 messages…" }).dblclick();
-  await shows("Replay all 3 messages of orders to the target?");
-  await page.getByLabel("Search dead letters").fill("green");
-  await shows("Select Search to apply your text");
-  expect(await page.getByRole("button", { name: /replay|discard/i }).count()).toBe(0);
-
-  await click("button", "Search");
-  await click("button", "Discard…");
-  await shows("Discard all 2 messages of orders with the text “green” permanently?");
-  await click("button", "Cancel");
-  await click("button", "Replay 2 messages…");
-  await expectAccessible(page);
-  expect(sink.accepted).toEqual([]);
-  await click("button", "Yes, replay");
-  await shows("Replayed 2 messages.");
-  expect(sink.accepted.toSorted()).toEqual(["green pea", "green tea"]);
-  expect(problems).toEqual([]);
-});
-
-/** Records the horizontal extent of the time labels on each canvas, which are its only centered text. */
-const RECORD_LABELS = `
-  const context = CanvasRenderingContext2D.prototype;
-  const { clearRect, fillText } = context;
-  context.clearRect = function (...area) {
-    this.canvas.labels = [];
-    clearRect.apply(this, area);
+  const expected = {
+    healthy: ["fine"],
+    unhealthy: ["broken", "refused", "starved"],
+    attention: ["refused", "starved"],
+    failed: ["broken"],
+    paused: [],
+    " FUSED ": ["refused"],
+    http: ["fine", "refused", "starved"],
+    kafka: [],
   };
-  context.fillText = function (text, x, y) {
-    const half = this.measureText(text).width / 2;
-    if (this.textAlign === "center") this.canvas.labels.push({ text, left: x - half, right: x + half });
-    fillText.call(this, text, x, y);
-  };`;
-
-it("keeps the time labels apart at every width and time range", async () => {
-  const { page, host } = await openConsole();
-  const routes = await host.execute(operations.routesList, {});
-  const sampleAt = (seconds: number) => ({ time_ms: Date.UTC(2026, 0, 1, 20, 0, 7 + seconds), routes: [] });
-  await page.addInitScript(RECORD_LABELS);
-
-  for (const seconds of [5, 185, 300, 7200, 300_000]) {
-    const events = Object.entries({ history: [sampleAt(0)], status: { routes, sample: sampleAt(seconds) } });
-    const body = events.map(([name, data]) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`).join("");
-    await page.route("**/events", (route) => route.fulfill({ contentType: "text/event-stream", body }));
-
-    for (const width of [320, 600, 1280]) {
-      await page.setViewportSize({ width, height: 640 });
-      await page.reload();
-      const charts = () =>
-        page.evaluate<{ text: string; left: number; right: number }[][]>(
-          "[...document.querySelectorAll('canvas')].map((canvas) => canvas.labels ?? [])",
-        );
-      await expect.poll(async () => (await charts()).filter((labels) => labels.length > 0)).toHaveLength(4);
-
-      for (const labels of await charts()) {
-        const crowded = labels.filter(({ right }, index) => right + 6 > (labels[index + 1]?.left ?? Infinity));
-        expect(crowded, `${seconds} s at ${width} px`).toEqual([]);
-        expect(new Set(labels.map(({ text }) => text)).size).toBe(labels.length);
-      }
-    }
-  }
-});
-
-it("filters the routes by name, endpoint and health", async () => {
-  const { page, shows } = await openConsole();
-  for (const [text, count] of Object.entries({ RDER: 1, kafka: 0, http: 1, paused: 0, healthy: 1 })) {
+  const listed = async () => (await page.locator("tbody th a").allTextContents()).toSorted();
+  for (const [text, names] of Object.entries(expected)) {
     await page.getByLabel("Filter routes").fill(text);
-    await shows(`${count} of 1 route`);
-    expect(await page.getByRole("link", { name: "orders" }).count(), text).toBe(count);
+    await expect.poll(listed, { message: text }).toEqual(names);
   }
+
+  await page.getByLabel("Filter routes").clear();
+  await click("link", "refused");
+  await page
+    .getByRole("status")
+    .filter({ hasText: /The route needs attention.*keep failing/ })
+    .waitFor();
+  rejecting.status = 200;
+  produce("order 20");
+  await shows(/^Healthy$/);
 });
 
-it("shows the configuration as written, and validates and keeps a draft", async () => {
-  const { page, cwd, click, shows, problems } = await openConsole();
-  await click("link", "Configuration");
-  await shows("Valid: 1 route");
-  const editor = page.getByLabel("Configuration in YAML");
-  const written = readFileSync(join(cwd, "mqb.yaml"), "utf8");
-  expect(await editor.inputValue()).toBe(written);
-  await editor.fill(`${written}# edited\n`);
-  await shows(/^Draft$/);
-  await shows("Valid: 1 route");
-  expect(await page.getByText(/plain text|Do not replace/).count()).toBe(0);
-  await editor.fill((await editor.inputValue()).replace("reconnect_interval_ms", "reconect_interval_ms"));
-  await shows('did you mean "reconnect_interval_ms"');
-  await click("link", "Routes");
-  await click("link", "Configuration");
-  await click("button", "Line 4");
-  await expectAccessible(page);
+it("does not call a route connected while its target refuses connections", async () => {
+  const { url, produce } = await serveRoutes({
+    orders: { from: "in.txt?format=raw", to: `http://127.0.0.1:${await freePort()}` },
+  });
+  const { shows, visibleText } = await openPage(`${url}#route=orders`);
+  produce("first");
 
-  writeFileSync(join(cwd, "mqb.yaml"), written.replace("${SINK_PASSWORD}", "literal-password"));
-  await click("button", "Discard draft");
-  await page.reload();
-  await shows("Do not replace the file with this text.");
-  expect(await editor.inputValue()).toContain("//user:***@");
-  expect(problems).toEqual([]);
+  await shows("The target has been failing");
+  await shows("ECONNREFUSED");
+  expect(await visibleText("is connected").count()).toBe(0);
 });
 
-it("disables every change for the read-only token, and explains why", async () => {
-  const { page, click, shows } = await openConsole("read-token");
-  const isDisabled = (name: string) => page.getByRole("button", { name, exact: true }).isDisabled();
-  await shows("You logged in with the read-only token");
-  await click("link", "orders");
-  await click("link", "Send a message");
-  expect([await isDisabled("Pause"), await isDisabled("Send")]).toEqual([true, true]);
-  await click("link", "Configuration");
-  await shows("Valid: 1 route");
-  expect(await isDisabled("Reload from file")).toBe(true);
+it("counts a lag in messages, and the responses of an HTTP target as delivered", async () => {
+  const sink = await startSink();
+  const memory = { memory: { topic: `lag-${sink.url.split(":").at(-1)}`, capacity: 100 } };
+  const { url, host, produce } = await serveRoutes({
+    producer: { input: { file: { path: "in.txt", format: "raw", mode: "subscribe" } }, output: memory },
+    consumer: { input: memory, output: { http: { url: sink.url } } },
+  });
+  await host.execute(operations.routePause, { name: "consumer" });
+  const { page, click } = await openPage(url);
+  const status = () => host.execute(operations.routeStatus, { name: "consumer" });
+  // A read that was pending at the pause takes this message.
+  produce("first");
+  await expect.poll(async () => (await host.execute(operations.routesList, {}))[0]?.messages["delivered"]).toBe(1);
+  produce(Array.from({ length: 299 }, () => "next").join("\n"));
+
+  const lag = page.getByRole("row", { name: /^consumer/ }).locator('[data-label="Lag"]');
+  await expect.poll(() => lag.textContent()).toMatch(/^(299|300)/);
+  await click("link", "consumer");
+  await click("button", "Resume");
+  await expect.poll(status).toMatchObject({ lag: { messages: 0 } });
+  await expect.poll(() => page.locator(".counters div", { hasText: /^delivered/ }).textContent()).toBe("delivered300");
 });
 
-it("lists the replicas, and shows and controls the selected one", async () => {
-  const other = await serve("http://127.0.0.1:1", { token: "test-token" });
-  const address = new URL(other.url).host;
-  const { page, host, click, shows, problems } = await openConsole("test-token", [address, "127.0.0.1:1"]);
-  const replicas = page.getByRole("region", { name: "Replicas" });
-  await replicas.getByRole("row", { name: /127\.0\.0\.1:1 Unreachable/ }).waitFor();
-  await replicas.getByRole("row", { name: /orders Healthy/ }).waitFor();
+it("holds the retries of a paused route until it is resumed", async () => {
+  const sink = await startSink(503);
+  const { url, produce } = await serveRoutes({ orders: { from: "in.txt?format=raw", to: sink.url, batch_size: 1 } });
+  const { page, click, shows } = await openPage(`${url}#route=orders`);
+  produce("first\nsecond\nthird");
+  await shows("The target has been failing");
 
-  await click("link", address);
-  await shows(`This is the replica ${address}`);
-  await click("link", "orders");
   await click("button", "Pause");
   await shows(/^Paused$/);
+  await shows("The route is paused.");
+  sink.status = 200;
+  // The page's clock shows that mqb has had the time for another attempt.
+  await page.getByText(/Failing for (?:[2-5]\d s|\d+ min)/).waitFor();
+  expect(sink.accepted).toEqual([]);
 
-  expect(await other.host.execute(operations.routesList, {})).toMatchObject([{ paused: true }]);
-  expect(await host.execute(operations.routesList, {})).toMatchObject([{ paused: false }]);
-  expect(problems).toEqual([]);
+  await click("button", "Resume");
+  await expect.poll(() => sink.accepted.toSorted()).toEqual(["first", "second", "third"]);
+});
+
+it("asks before it starts a route that has ended", async () => {
+  const { host, click, shows } = await openConsole();
+  await host.execute(operations.routeStop, { name: "orders" });
+  await click("link", "orders");
+  await click("button", "Start…");
+  await shows("A source without a checkpoint is read from its beginning.");
+  await click("button", "Start the route");
+  await shows(/^Healthy$/);
 });

@@ -76,7 +76,7 @@ it("finds one dead letter among 5,000 in Kafka, and replays it into PostgreSQL",
   const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
   const shows = (text: string) => page.getByText(text).first().waitFor();
   await page.goto(`${server.url}#route=orders&tab=dead-letters`);
-  await button("Replay 5,000 messages…").waitFor();
+  await button("Replay all 5,000 messages…").waitFor();
   for (const cause of [/^2,500 .*foreign key/, /^1,250 .*not-null/, /^1,250 .*check constraint/])
     await button(cause).waitFor();
   await button("Next").click();
@@ -101,18 +101,18 @@ it("finds one dead letter among 5,000 in Kafka, and replays it into PostgreSQL",
   await button("Edit…").click();
   await page.getByLabel("Edited payload").fill('{"id":1,"reference":"edited","customer":"known","total":1}');
   await button("Replay with this payload").click();
-  await button("Replay 4,998 messages…").waitFor();
+  await button("Replay all 4,998 messages…").waitFor();
   expect((await rows())[0]).toEqual({ reference: "edited", total: 1 });
 
   await page.getByLabel("Select this page").check();
-  await button("Discard…").click();
+  await button("Discard 25 selected…").click();
   await expectFits(page, "discard");
-  await button("Yes, discard").click();
-  await button("Replay 4,973 messages…").waitFor();
+  await button("Discard 25 messages").click();
+  await button("Replay all 4,973 messages…").waitFor();
   await button(/foreign key/).click();
-  await button(/^Replay 2,4\d\d messages/).waitFor();
-  await button("Discard…").click();
-  await button("Yes, discard").click();
+  await button(/^Replay all 2,4\d\d messages/).waitFor();
+  await button(/^Discard all 2,4/).click();
+  await button(/^Discard 2,4\d\d messages$/).click();
   await shows("No dead letters match");
   await button("Show all causes").click();
   await button(/not-null/).waitFor();
