@@ -45,3 +45,8 @@ routes:
       file: { path: orders.jsonl, format: raw }
     output:
       http: { url: "http://127.0.0.1:9099/orders" }
+
+  invoices:
+    description: Needs attention until you create demo-data/console/invoices.jsonl.
+    from: invoices.jsonl
+    to: booked-invoices.jsonl
