@@ -57,8 +57,7 @@ export function FailureNotice({ route, now }: { route: Route; now: number }) {
         <span className="hint">{visible(error)}</span>
       </p>
       <p className="muted">
-        Failing for {formatDuration(now - since)}.{" "}
-        {route.paused && !route.finished ? "The route is paused." : retry}
+        Failing for {formatDuration(now - since)}. {route.paused && !route.finished ? "The route is paused." : retry}
       </p>
     </div>
   );

@@ -4,6 +4,7 @@ import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
 import { serveKeyed, serveRoutes } from "../support.ts";
 import { expectAccessible, openConsole, openPage, startSink } from "./browser.ts";
+import { runProcess } from "./process.ts";
 
 /** Opens the dead letters of a route that has stored `count` of them in PostgreSQL. */
 async function openLetters(count: number) {
@@ -96,6 +97,35 @@ it("shows a failed replay where the user is, and keeps the correction", async ()
   await click("button", "Replay with this payload");
   await shows("Replayed 1 message.");
   expect(sink.accepted).toEqual(["fixed"]);
+});
+
+it("reads a RabbitMQ queue only with consent, and again only after an action", async () => {
+  const sink = await startSink(422);
+  const queue = { url: process.env["MQB_TEST_RABBITMQ_URL"], queue: `dead-${randomUUID()}` };
+  const expiring = { "x-queue-type": "classic", "x-expires": 600_000 };
+  const mqb = await runProcess(sink.url, { amqp: { ...queue, arguments: expiring } });
+  const { page, rows, click, shows } = await openPage(`${mqb.url}#route=orders&tab=send`);
+  let peeks = 0;
+  page.on("request", (request) => (peeks += Number(request.url().endsWith("dlq_peek"))));
+  await page.getByLabel("Payload").fill("first");
+  await click("button", "Send");
+  await click("link", "See why.");
+
+  await shows("has a side effect");
+  expect(peeks).toBe(0);
+  await click("button", "Read the queue");
+  await rows.click();
+
+  mqb.signal("SIGSTOP");
+  await shows(/^Disconnected$/);
+  mqb.signal("SIGCONT");
+  await shows(/^Live$/);
+  await click("link", "Overview");
+  await click("link", "Dead letters");
+  sink.status = 200;
+  await click("button", "Replay this message");
+  await shows("No dead letters");
+  expect([sink.accepted, peeks]).toEqual([["first"], 2]);
 });
 
 it("says when a step has filtered out a replayed message", async () => {

@@ -11,7 +11,11 @@ const REFRESH_MS = 10_000;
 
 export function ConfigurationPage() {
   const client = useQueryClient();
-  const { data: source, failureReason: error, isError } = useQuery({
+  const {
+    data: source,
+    failureReason: error,
+    isError,
+  } = useQuery({
     queryKey: ["configuration", "source"],
     queryFn: ({ signal }) => call("configSource", {}, signal),
     refetchInterval: REFRESH_MS,
