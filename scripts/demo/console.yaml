@@ -42,7 +42,7 @@ routes:
     batch_size: 1
     startup_timeout_ms: 500
     input:
-      file: { path: orders.jsonl, format: raw }
+      file: { path: orders.jsonl, format: raw, mode: group_subscribe, group_id: webhooks }
     output:
       http: { url: "http://127.0.0.1:9099/orders" }
 
