@@ -55,14 +55,16 @@ it("replaces rows by key, and rejects a table that would keep both", async () =>
 
 it("loads new and updated rows", async () => {
   const { succeed } = await setUp();
+  const load =
+    'mqb copy "$PG?table=orders&cursor_column=updated_at&checkpoint_store=orders.json" "$CH?table=orders" --resume';
   await pg.run(`CREATE TABLE orders (id int PRIMARY KEY, total int, updated_at timestamptz NOT NULL DEFAULT now());
     INSERT INTO orders VALUES (1, 10), (2, 20)`);
-  await succeed(command("orders.json"));
+  await succeed(load);
   await pg.run("UPDATE orders SET total = 11, updated_at = now() WHERE id = 1");
-  expect((await succeed(command("orders.json"))).stdout).toContain("copied 1 row");
+  expect((await succeed(load)).stdout).toContain("copied 1 row");
   expect(await ch.run("SELECT total FROM orders FINAL ORDER BY id")).toEqual(["11", "20"]);
   await ch.run("TRUNCATE TABLE orders");
-  await succeed(command("orders.json"));
+  await succeed(load);
   expect(await ch.run("SELECT total FROM orders FINAL ORDER BY id")).toEqual(["11", "20"]);
 });
 
@@ -116,7 +118,7 @@ it("converts a zero date to null", async () => {
   const rejected = await run('mqb copy "$MY?table=people" "$CH?table=unconverted"');
   expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("|edit?compute.d=") });
 
-  await succeed(command("0000-00-00"));
+  await succeed(`mqb copy "$MY?table=people" "$CH?table=people"'|edit?compute.d=d == "0000-00-00" ? null : d'`);
   expect(await ch.run("SELECT toTypeName(d), d FROM people ORDER BY id")).toEqual(
     ["\\N", "2026-01-02", "\\N"].map((value) => `Nullable(Date32),${value}`),
   );
@@ -129,7 +131,7 @@ it("removes the fraction of a time for a DateTime column", async () => {
   const rejected = await run('mqb copy visits.jsonl "$CH?table=visits"');
   expect(rejected).toMatchObject({ code: 1, stderr: expect.stringContaining("|edit?compute.ts=") });
 
-  await succeed(command("ts[0:18]"));
+  await succeed('mqb copy visits.jsonl "$CH?table=visits|edit?compute.ts=ts[0:18]"');
   expect(await ch.run("SELECT ts FROM visits")).toEqual(["2026-01-02 03:04:05"]);
 });
 
@@ -140,9 +142,10 @@ it("exports a table, its last rows and its new rows", async () => {
     INSERT INTO events VALUES (3, 'a'), (1, 'a'), (2, 'b')`);
   await succeed(command("events.parquet"));
   expect((await succeed("mqb copy events.parquet -")).lines).toHaveLength(3);
-  expect(fieldOf((await succeed(command("query="))).lines, "n")).toEqual([2, 1]);
+  const counts = 'mqb copy "$CH?query=select kind, count() as n from events group by kind order by kind" -';
+  expect(fieldOf((await succeed(counts)).lines, "n")).toEqual([2, 1]);
   expect(fieldOf((await succeed(command("--last"))).lines, "id")).toEqual([2, 3]);
-  const resumed = command('"$PG?table=events"');
+  const resumed = 'mqb copy "$CH?table=events&cursor_column=id" "$PG?table=events" --resume';
   await succeed(resumed);
   const write = () => ch.run("INSERT INTO events VALUES (4, 'c')");
   await expectTail(shell, `${command("--last")} --follow`, "id", { before: [2, 3], write, added: [4] });

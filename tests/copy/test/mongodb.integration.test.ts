@@ -82,7 +82,7 @@ it("imports JSON as plain documents, and loses none to a duplicate _id", async (
 it("imports the numbers and booleans of a CSV file as such", async () => {
   const { succeed, write } = await setUp();
   write("products.csv", "sku,price,zip,sold,note\n1,9.5,12345,true,x\n2,,01234,false,\n");
-  await succeed(command("products.csv"));
+  await succeed('mqb copy products.csv "$MONGO/shop?collection=products&key=sku"');
   expect(await shop.collection("products").find().toArray()).toEqual([
     { _id: 1, sku: 1, price: 9.5, zip: "12345", sold: true, note: "x" },
     { _id: 2, sku: 2, price: null, zip: "01234", sold: false, note: null },
@@ -219,7 +219,7 @@ it("exports a collection in the form that each target needs", async () => {
   const before = await people.find({}, { promoteValues: false }).toArray();
   await succeed(command("people.jsonl"));
   expect(read("people.jsonl").split("\n")[0]).toBe(ADA_JSON);
-  expect(fieldOf((await succeed(command("--last"))).lines, "name")).toEqual(["Alan", "Grace"]);
+  expect(fieldOf((await succeed(`mqb copy ${PEOPLE} - --last 2`)).lines, "name")).toEqual(["Alan", "Grace"]);
   await succeed(command("people.csv"));
   expect(read("people.csv")).toMatch(
     new RegExp(`^_id,name,born,seen.*\n${alan._id},Alan,1912,2024-01-02T03:04:05.678Z`),
@@ -230,7 +230,7 @@ it("exports a collection in the form that each target needs", async () => {
   ]);
   await succeed(`mqb copy ${PEOPLE} "$CH?table=people"`);
   expect(await clickhouse.run("SELECT _id, toYear(seen) FROM people WHERE born = 1815")).toEqual([`${HEX},2024`]);
-  await succeed(command("/archive"));
+  await succeed(`mqb copy ${PEOPLE} "$MONGO/archive?collection=people"`);
   for (const db of [archive, shop])
     expect(await db.collection("people").find({}, { promoteValues: false }).toArray()).toEqual(before);
   expect(await people.indexes()).toHaveLength(1);
@@ -242,8 +242,14 @@ it("selects, sorts and aggregates", async () => {
     { total: 1, at: new Date("2025-01-30"), customer: { name: "Ada" }, items: [{ sku: "a" }, { sku: "b" }] },
     { total: 2, at: new Date("2025-01-31"), items: [{ sku: "c" }] },
   ]);
-  expect((await succeed(command("$sort"))).lines).toEqual(['{"total":2}', '{"total":1,"name":"Ada"}']);
-  await succeed(command("$unwind"));
+  const aggregate = (pipeline: string, target: string) =>
+    succeed(`mqb copy "$MONGO/shop?collection=orders&"'pipeline=${pipeline}' ${target}`);
+  const sorted = await aggregate(
+    '[{"$sort":{"total":-1}},{"$project":{"_id":0,"total":1,"name":"$customer.name"}}]',
+    "-",
+  );
+  expect(sorted.lines).toEqual(['{"total":2}', '{"total":1,"name":"Ada"}']);
+  await aggregate('[{"$unwind":"$items"},{"$project":{"sku":"$items.sku"}}]', '"$PG?table=items"');
   expect(await pg.run("SELECT sku FROM items ORDER BY sku")).toEqual(["a", "b", "c"]);
   const from = (params: string) => `mqb copy "$MONGO/${shop.databaseName}.orders?"'${params}' -`;
   const selected = await succeed(
@@ -259,12 +265,12 @@ it("selects, sorts and aggregates", async () => {
 it("applies the changes since the last run, and stores its position in the target", async () => {
   const { succeed, dir } = await setUp();
   await people.insertMany([1, 2].map((n) => ({ _id: n, n })));
+  const toSqlite = `mqb copy ${PEOPLE} "sqlite://replica.db?table=people" --resume`;
   const toArchive = `mqb copy ${PEOPLE} "$MONGO/archive?collection=replica" --resume`;
-  for (const resumed of [command("--resume"), toArchive]) await succeed(resumed);
+  for (const resumed of [toSqlite, toArchive]) await succeed(resumed);
   await people.deleteOne({ _id: 1 });
   await people.updateOne({ _id: 2 }, { $set: { n: 5 } });
-  for (const resumed of [command("--resume"), toArchive])
-    expect((await succeed(resumed)).stdout).toContain("copied 2 rows");
+  for (const resumed of [toSqlite, toArchive]) expect((await succeed(resumed)).stdout).toContain("copied 2 rows");
   expect(await sqliteDatabase(dir.file("replica.db")).run("SELECT _id, n FROM people")).toEqual(["2,5"]);
   expect(await archive.collection("replica").find().toArray()).toEqual([{ _id: 2, n: 5 }]);
   await archive.collection("replica").drop();

@@ -33,10 +33,9 @@ it("writes the object that the URL names, or a folder of plain objects", async (
   expect(await run(upload)).toMatchObject({ code: 1, stderr: expect.stringContaining("--overwrite") });
   writeFileSync(dir.file("orders.csv"), "id,customer\n4,Ada\n5,Edsger\n6,Barbara\n");
   await succeed(command("--overwrite"));
-  expect((await succeed(command("--last 2"))).lines.map((line) => JSON.parse(line).customer)).toEqual([
-    "Edsger",
-    "Barbara",
-  ]);
+  expect(
+    (await succeed('mqb copy "$S3/orders.parquet" - --last 2')).lines.map((line) => JSON.parse(line).customer),
+  ).toEqual(["Edsger", "Barbara"]);
 
   await succeed(command('orders.csv "$S3/archive/'));
   const [key, ...others] = await keys();
