@@ -221,7 +221,7 @@ export function limitsPage() {
         [
           "Fields of a Parquet target",
           count(constant("packages/parquet/src/field.ts", "MAX_COLUMNS")),
-          "the columns of a file. A folder of files [rescues](../copy/parquet.md) further keys instead",
+          "the columns of a file. A folder of files [rescues](../copy/files.md#parquet) further keys instead",
         ],
         [
           "Object around JSON records",

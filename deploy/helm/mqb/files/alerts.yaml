@@ -14,6 +14,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Route {{ $labels.route }} is unhealthy; /health gives the cause"
+      # An unhealthy route already raises the alert above.
+      - alert: MqbRouteNeedsAttention
+        expr: mqb_route_attention == 1 and on (job, instance, route) mqb_route_up == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Route {{ $labels.route }} delivers nothing ({{ $labels.reason }}); see mqb top"
       - alert: MqbMessagesDropped
         expr: sum by (job, route) (increase(mqb_route_messages_total{outcome=~"dropped|rejected"}[5m])) > 0
         labels: { severity: critical }
