@@ -1,4 +1,4 @@
-image: { repository: registry.example.com/mqb, tag: "0.2.0" }
+image: { repository: registry.example.com/mqb, tag: "0.3.0" }
 replicas: 3
 existingSecrets: [orders-database] # provides DATABASE_URL
 config:
