@@ -144,7 +144,7 @@ export const formatErrors = defineErrors("MQB_FORMATS", {
     kind: "permanent",
     message: (p) => `${p.source}: ${p.where} looks like a row of ${p.what}, not like a record`,
     hint: (p) =>
-      `remove it from the file, or set csv.skip=${p.skip}: with a number instead of auto, every row below the header is a record`,
+      `remove it from the file. To copy it as a record, or to leave it out with a filter, set csv.skip=${p.skip}`,
   }),
   BARE_CR: errorRow<FileLocation>({
     kind: "permanent",

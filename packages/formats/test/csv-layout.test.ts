@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { type CsvConfig, recordCount, recordsBefore } from "../src/index.ts";
 import { decodeAll, decoder, payloads, SHORT_FORM } from "./support.ts";
 
-const rowsOf = (input: string, csv: CsvConfig, size?: number) =>
+const rowsOf = (input: string | Buffer, csv: CsvConfig, size?: number) =>
   payloads(decodeAll(input, { format: "csv", csv }, size)).map((row) => JSON.parse(row));
 
-function refusal(input: string, csv: CsvConfig): string {
+function refusal(input: string | Buffer, csv: CsvConfig): string {
   try {
     return JSON.stringify(rowsOf(input, csv));
   } catch (error) {
@@ -105,6 +105,9 @@ describe("the short form", () => {
     ["Who,,What\nid,name,n\n1,a,2\n", /line 2 looks like the header.*csv\.skip=1/, { skip: 1 }, 1],
     ["id,weight\n,kg\n1,5\n2,6\n", /line 2 looks like a row of units.*csv\.skip=0/, { skip: 0 }, 3],
     ["Sales,\nid,n\n1,5\n2,6\nTotal,11\n,\n", /byte 29 looks like a row of totals.*csv\.skip=1/, { skip: 1 }, 3],
+    ['id,n\n1,"$1,200.50"\n2,($5.00)\n3, $- \nTotal,"$1,195.50"\n', /row of totals/, { skip: 0 }, 4],
+    ["id;n;p\n1;1 200,50 €;40%\n2;5,00 €;60%\nSumme;1 205,50 €;100%\n", /row of totals/, { skip: 0 }, 3],
+    ["id;n\n1;CHF 1'200.50\n2;CHF 5.00\nGesamtsumme;CHF 1'205.50\n", /row of totals/, { skip: 0 }, 3],
     ['a,b\n1,"say \\"hi\\""\n', /line 2.*backslash.*csv\.escape=0x5c/, { escape: "0x5c" }, 1],
     ['a,b\n1,"say \\", hi"\n', /line 2.*csv\.escape=0x5c/, { escape: "0x5c" }, 1],
     ["a,b\nx,1,2\n", /has 3 fields(?!.*on_ragged).*csv\.columns/, { columns: ["row", "a", "b"] }, 1],
@@ -116,6 +119,11 @@ describe("the short form", () => {
   it("stops at a file that only seems to be UTF-16", () => {
     const text = Buffer.from("id,name\n1,Ada\n").toString("utf16le");
     expect(refusal(text, { ...SHORT_FORM, encoding: "utf-16" })).toContain("in.dat is not valid utf-16le");
+  });
+
+  it("names the line above the records that is not UTF-8", () => {
+    const text = Buffer.from("Sales,\nid,größe\n1,5\n", "latin1");
+    expect(refusal(text, SHORT_FORM)).toContain("byte 7 (line 2): the line is not valid UTF-8");
   });
 
   it("keeps empty rows with empty_rows: keep", () => {

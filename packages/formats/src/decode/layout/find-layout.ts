@@ -83,8 +83,12 @@ export function findLayout(head: Head, options: LayoutOptions): CsvLayout | unde
 
   const lineOf = (offset: number): number => head.line + countOf(head.bytes.subarray(0, offset), hasBareCr ? CR : LF);
   const text = head.bytes.subarray(0, reading.first.end);
+  if (csv.header && !isUtf8(text)) {
+    const start = firstInvalidLine(text, hasBareCr ? CR : LF);
+    throw formatErrors.INVALID_UTF8({ source, offset: head.offset + start, line: lineOf(start) });
+  }
   // UTF-16 without a byte-order mark is valid UTF-8, with a NUL beside each letter.
-  if (csv.header && (!isUtf8(text) || (text.subarray(0, 2).includes(0) && !delimiter.includes(0))))
+  if (csv.header && text.subarray(0, 2).includes(0) && !delimiter.includes(0))
     throw formatErrors.INVALID_UTF8({ source, offset: head.offset, line: head.line });
   // Almost any bytes are valid UTF-16, but only the right ones have a line break.
   if (csv.encoding?.startsWith("utf-16") && !head.bytes.includes(delimiter))
@@ -187,4 +191,14 @@ export function describeLayout(layout: CsvLayout, csv: CsvSettings): string[] {
     layout.trailingFields > 0 && "the separators at the end of each line are skipped",
   ];
   return clauses.filter((clause) => clause !== false);
+}
+
+/** Returns the offset of the first line that is not valid UTF-8. */
+function firstInvalidLine(text: Buffer, lineEnd: number): number {
+  let start = 0;
+  for (;;) {
+    const end = text.indexOf(lineEnd, start);
+    if (end < 0 || !isUtf8(text.subarray(start, end))) return start;
+    start = end + 1;
+  }
 }

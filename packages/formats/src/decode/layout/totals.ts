@@ -1,12 +1,24 @@
 import type { CsvSlab } from "@mqb/kernel";
 import { isTyped, kindOf, kindOfColumn, type Row } from "./cells.ts";
 
-const LABELS = ["total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt"];
+const LABELS = [
+  "total",
+  "totals",
+  "grand total",
+  "subtotal",
+  "sum",
+  "summe",
+  "gesamt",
+  "gesamtsumme",
+  "gesamtergebnis",
+];
 const LABEL = new RegExp(`^(?:${LABELS.join("|")}):?$`, "i");
 /** Marks the `hashAt` of each label, as it stands in a JSON string. */
 const HASHES = new Uint8Array(4096);
 for (const label of LABELS) for (const end of '":') HASHES[hashAt(Buffer.from(label + end), 0)] = 1;
 const [LETTER_A, LETTER_N] = [65, 110];
+/** What a spreadsheet's formats add to a number, as in `($1,250.00)`, `1 250,00 EUR`, `1'250.00` and `5%`. */
+const NUMBER_FORMAT = /^[A-Z]{3}\s|\s[A-Z]{3}$|[\p{Sc}%()'’\s]/gu;
 /** Fewer records do not show what a column holds. */
 const MIN_RECORDS = 2;
 
@@ -58,14 +70,20 @@ export class TotalsFinder {
     if (!LABEL.test(row[label] ?? "")) return false;
 
     const records = this.sample.filter((other) => !LABEL.test(other[label] ?? ""));
-    const sums = [...row.keys()].filter((column) => column > label && kindOf(row[column]) !== "blank");
+    const values = unformatted(row);
+    const recordValues = records.map(unformatted);
+    const sums = [...row.keys()].filter((column) => column > label && kindOf(values[column]) !== "blank");
     const isSum = (column: number): boolean =>
-      kindOf(row[column]) === "number" && kindOfColumn(records, column) === "number";
+      kindOf(values[column]) === "number" && kindOfColumn(recordValues, column) === "number";
     if (sums.length === 0 || !sums.every(isSum)) return false;
 
     const lacksCell = row.some((cell, column) => cell === "" && records.every((other) => other[column]));
     return records.length >= MIN_RECORDS && (lacksCell || isTyped(kindOfColumn(records, label)));
   }
+}
+
+function unformatted(row: Row): Row {
+  return row.map((cell) => cell.replace(NUMBER_FORMAT, ""));
 }
 
 /** Hashes four bytes to twelve bits, whatever the case of their letters. */
