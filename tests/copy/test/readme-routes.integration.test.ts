@@ -30,10 +30,12 @@ async function prepare(route: string, api = "") {
 
 it("stores a failing order with its successor, and ships the others", async () => {
   const shipped: number[] = [];
-  const api = createServer(async (request, response) => {
-    const { order_id } = (await json(request)) as { order_id: number };
-    if (order_id !== 1) shipped.push(order_id);
-    response.writeHead(order_id === 1 ? 500 : 204).end();
+  const api = createServer((request, response) => {
+    void json(request).then((body) => {
+      const { order_id } = body as { order_id: number };
+      if (order_id !== 1) shipped.push(order_id);
+      response.writeHead(order_id === 1 ? 500 : 204).end();
+    });
   });
   await once(api.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => api[Symbol.asyncDispose]());
