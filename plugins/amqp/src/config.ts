@@ -55,7 +55,8 @@ const options = z.strictObject({
     description: "Publish transient messages and create non-durable queues and exchanges.",
   }),
   no_declare_queue: field(z.boolean(), false, {
-    description: "Do not create missing queues, exchanges or bindings.",
+    description:
+      "Do not create missing queues, exchanges or bindings. Outside mq-bridge syntax, it defaults to `true`, unless you set `arguments` or a source binds its queue to an `exchange`.",
   }),
   arguments: z
     .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))

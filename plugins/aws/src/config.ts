@@ -80,7 +80,7 @@ export const schema = z
       .nullish()
       .meta({
         description:
-          "`true`: deliver the message and attributes inside an SNS notification, like raw message delivery. `false`: keep the envelope. `auto`: unwrap only a body that has exactly the fields of a notification, keep its subject as the metadata `sns_subject`, and warn once. Default: keep it and warn once; `auto` in a copy, unless messages go unchanged to SQS, SNS or a file of envelopes.",
+          "`true`: deliver the message and attributes inside an SNS notification, like raw message delivery. `false`: keep the envelope. `auto`: unwrap only a body that has exactly the fields of a notification, keep its subject as the metadata `sns_subject`, and warn once. Default: keep it and warn once; `auto` in a copy or a short route, unless messages go unchanged to SQS, SNS or a file of envelopes.",
         "x-mqb-side": "input",
       }),
     binary_payload_mode: field(z.boolean(), false, {

@@ -69,7 +69,7 @@ export const natsSchema = z
     durable: text.meta({
       ...input,
       description:
-        "Name of the durable pull consumer. An existing one is used unchanged, with its own filter; a missing one is created. Default: `mq-bridge-<stream>-<subject>`.",
+        "Name of the durable pull consumer. An existing one is used unchanged, with its own filter; a missing one is created. Default: `mqb-route-ROUTE` in a route, or `mq-bridge-<stream>-<subject>` in mq-bridge syntax.",
       examples: ["billing"],
     }),
     username: text.meta({ description: "User name." }),

@@ -109,7 +109,11 @@ const options = z.strictObject({
   tls: tlsSchema
     .nullish()
     .meta({ description: "TLS settings. A certificate file or `required: true` enables TLS for a `redis://` URL." }),
-  group: name.meta({ ...INPUT, description: "The consumer group, created if missing. Default: `mq-bridge-<stream>`." }),
+  group: name.meta({
+    ...INPUT,
+    description:
+      "The consumer group, created if missing. Default: `mqb-route-ROUTE` in a route, or `mq-bridge-<stream>` in mq-bridge syntax.",
+  }),
   consumer_name: name.meta({
     ...INPUT,
     description:

@@ -16,7 +16,8 @@ export const schema = z.strictObject({
   }),
   read_from_start: field(z.boolean(), false, {
     "x-mqb-side": "input",
-    description: "Without `delete_after_read`: start at the oldest message instead of after the newest.",
+    description:
+      "Without `delete_after_read`: start at the oldest message instead of after the newest. Outside mq-bridge syntax, it defaults to `true`.",
   }),
 });
 
