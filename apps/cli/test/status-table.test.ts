@@ -25,12 +25,13 @@ it("has a row for each route, and one for a process without routes", () => {
     ...{ schema_version: 1, kind: "cli", application_version: "1", started_at_ms: 0, last_seen_at_ms: 0 },
     ...{ instance_id: "", pid, workspace_id: "", workspace_label: "w", consumers: [], publishers: [], routes },
   });
-  const lines = statusTable([record(1, [route]), record(2, [])], 4000)
+  const lines = statusTable([record(1, [route]), record(2, []), record(3, [{ ...route, paused: true }])], 4000)
     .trimEnd()
     .split("\n");
   expect(lines.map((line) => line.split(/ {2,}/))).toEqual([
     ["INSTANCE", "NAME", "FLOW", "STATE", "RATE", "AVG", "TOTAL", "PENDING", "UPTIME"],
     ["cli w [1]", "orders", "kafka -> postgres", "running", "-", "2.0/s", "8", "3/10", "4s"],
     ["cli w [2]", "-", "-", "idle", "-", "-", "-", "-", "4s"],
+    ["cli w [3]", "orders", "kafka -> postgres", "paused", "-", "2.0/s", "8", "3/10", "4s"],
   ]);
 });

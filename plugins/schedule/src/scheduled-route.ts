@@ -73,6 +73,8 @@ export class ScheduledRoute implements Route {
   private retries = 0;
   /** What the latest run has left in the store of `retry`. */
   private waiting: RouteStatus["waiting"];
+  /** Set from a run whose messages have failed until one that delivers. */
+  private attention: RouteStatus["attention"];
   /** Of the run that a stop ended. */
   private abandoned: number | undefined;
   private startedAt: number | undefined;
@@ -196,6 +198,7 @@ export class ScheduledRoute implements Route {
       inFlight: { batches: 0, bytes: 0 },
       ...(!this.hasEnded && { lag: { oldestAgeMs: 0 } }),
       ...(this.waiting && { waiting: this.waiting }),
+      ...(this.attention && roleOf(this) === "leader" && !this.hasEnded && { attention: this.attention }),
       ...run,
       role: roleOf(this),
       ...(run ? addTotals(this.totals, run) : this.totals),
@@ -310,7 +313,7 @@ export class ScheduledRoute implements Route {
     const result = await run.done;
     const error = job.lost ?? this.errorOf(result);
     if (error !== undefined && error !== result.error) this.logFailure(error);
-    const { received, delivered, replied } = result.accounting;
+    const { received, delivered, replied, filtered, deadLettered, rejected, dropped } = result.accounting;
     const outcome = error === undefined ? result.outcome : "failed";
     const counts = { received, delivered: delivered + replied };
     const summary = { startedAt, endedAt: clock.now(), outcome, ...counts, ...this.describe(error) };
@@ -319,6 +322,9 @@ export class ScheduledRoute implements Route {
     const isInterrupted = this.stopping.signal.aborted && result.outcome !== "completed";
     if (claim) await this.tryStore("store the result", claim.finish(summary, isInterrupted ? undefined : job.due));
     this.last = summary;
+    if (counts.delivered > 0) this.attention = undefined;
+    else if (deadLettered + rejected + dropped > filtered)
+      this.attention = { reason: "rejecting", message: "The latest messages have failed." };
     if (isInterrupted) this.abandoned = result.abandoned;
     if (outcome !== "stopped") this.runs[outcome] += 1;
     this.totals = addTotals(this.totals, result);

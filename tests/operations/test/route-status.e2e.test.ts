@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
+import { appendFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
@@ -21,6 +22,8 @@ it("top, status and the metrics agree on routes that deliver nothing, and the pr
   await using folder = await TempDir.create();
   await folder.write("in.jsonl", '{"id":1}\n{"id":2}\n{"id":3}\n');
   await folder.write("bad.jsonl", "not JSON\n");
+  await folder.write("one.jsonl", '{"id":1}\n');
+  await folder.write("turns.jsonl", '{"id":1}\n'.repeat(100));
   const lookup = { from: `${api}/503/\${payload:id}`, into: "user" };
   const routes = {
     accepted: { from: "in.jsonl", to: `${api}/200` },
@@ -30,6 +33,9 @@ it("top, status and the metrics agree on routes that deliver nothing, and the pr
     no_folder: { from: "nowhere/*.jsonl", to: "none.jsonl" },
     no_match: { from: "*.csv", to: "empty.jsonl" },
     enriched: { from: "in.jsonl", steps: [{ lookup }], to: "enriched.jsonl" },
+    turned: { from: "turns.jsonl", steps: [{ filter: "id > 3" }], to: "rare.jsonl", dead_letter: "turned.jsonl" },
+    postponed: { from: "one.jsonl", to: `${api}/500`, retry: ["1h"] },
+    scheduled: { from: "in.jsonl", to: `${api}/400`, dead_letter: "late.jsonl", schedule: "* * * * * *" },
     invalid: { from: "bad.jsonl", steps: [{ filter: "id > 3" }], to: "valid.jsonl" },
   };
   await folder.write("mqb.json", JSON.stringify({ routes }));
@@ -47,7 +53,14 @@ it("top, status and the metrics agree on routes that deliver nothing, and the pr
       ),
     );
 
+  // A long history of filtered messages must not hide that all later ones fail.
+  await expect.poll(metrics).toContain('mqb_route_messages_total{route="turned",outcome="filtered"} 100\n');
+  await appendFile(`${folder.path}/turns.jsonl`, "not JSON\n".repeat(3));
+  await expect.poll(metrics).toContain('mqb_route_messages_total{route="postponed",outcome="postponed"} 1\n');
+
   const expected = {
+    turned: "rejecting",
+    scheduled: "rejecting",
     rejected: "rejecting",
     missing: "source_missing",
     no_folder: "source_missing",

@@ -110,6 +110,7 @@ function flowOf({ input, output }: InstanceRecord["routes"][number]): string {
 }
 
 function shownState(summary: Summary, route: InstanceRecord["routes"][number] | undefined): string {
+  if (route?.paused && !summary.outcome) return summary.healthy ? "paused" : "unhealthy/paused";
   if (summary.healthy && route?.attention) return "attention";
   return summary.healthy && route?.schedule?.waiting ? "scheduled" : stateOf(summary);
 }

@@ -63,12 +63,7 @@ export function Charts({ series: { times, throughput, errors, lag, lagBytes, age
         )}
         <Chart {...common} title="Oldest undelivered" format={formatAge} color="--warning" values={age} />
       </div>
-      {failing.some(Boolean) && (
-        <p className="muted legend">
-          A route was failing in the shaded periods. While it is disconnected it reads nothing, so no message fails and
-          the lag grows.
-        </p>
-      )}
+      {failing.some(Boolean) && <p className="muted legend">A route was failing in the shaded periods.</p>}
     </>
   );
 }

@@ -115,7 +115,7 @@ export class Pump {
   }
 
   private createContext(connection: ConnectionContext): FlowContext {
-    const { assignments, attempts, capacityChanged, clock, health, log, plan, policy } = connection;
+    const { accounting, assignments, attempts, capacityChanged, clock, health, log, plan, policy } = connection;
     const { timers } = this;
 
     const inFlight = new InFlight({ options: plan.options, policy, clock, capacityChanged });
@@ -132,7 +132,7 @@ export class Pump {
       phase,
       inFlight,
       progress: new ProgressTracker(policy.commitsInOrder),
-      watchdog: new Watchdog({ plan, log, clock, timers, inFlight, attempts }),
+      watchdog: new Watchdog({ plan, log, clock, timers, inFlight, accounting, attempts }),
       yielder: new Yielder(),
     };
   }

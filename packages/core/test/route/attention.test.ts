@@ -76,6 +76,15 @@ describe("the attention of a route", () => {
     expect(h.route.status()).toMatchObject({ state: "failed", attention: { reason: "source_missing" } });
   });
 
+  it("ends when a route that has delivered stays idle after its failures", async () => {
+    const h = await started({ consumer: source(["good"], messages(3)), publisher: picky() });
+    await h.clock.advance(299_000);
+    expect(h.route.status().attention?.reason).toBe("rejecting");
+    await h.clock.advance(1000);
+    expect(h.route.status().attention).toBeUndefined();
+    await h.clock.run(h.route.stop());
+  });
+
   it("is set a minute after the last delivery, and cleared by the next one", async () => {
     const gate = deferred();
     const consumer: FakeConsumer = new FakeConsumer([

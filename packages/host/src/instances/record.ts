@@ -49,6 +49,7 @@ const routeSchema = z.object({
     .describe("For a route with a step that stores rows, such as window"),
   waiting: waitingSchema.optional(),
   attention: attentionSchema.optional(),
+  paused: z.literal(true).optional(),
   summary: summarySchema,
 });
 

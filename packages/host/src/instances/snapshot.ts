@@ -55,6 +55,7 @@ export class Snapshots {
         ...storedOf(status),
         ...(waiting && { waiting }),
         ...(status.attention && { attention: status.attention }),
+        ...(status.role === "paused" && { paused: true as const }),
       };
     });
   }

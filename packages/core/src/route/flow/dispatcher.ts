@@ -46,7 +46,7 @@ export class Dispatcher {
       return;
     }
 
-    attention.passed += batch.length;
+    attention.dispatched(batch.length);
     onBatch(batch);
     this.process(receipt, allowed).catch((error: unknown) => phase.end(connectionEndOf(error)));
   }

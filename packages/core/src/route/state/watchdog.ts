@@ -2,6 +2,7 @@ import type { RoutePlan } from "../../config/check-route.ts";
 import type { Logger } from "../../contract/log.ts";
 import type { TimerGroup } from "../../util/async.ts";
 import type { Clock } from "../../util/clock.ts";
+import type { Accounting } from "../status/accounting.ts";
 import { EXPIRY_MS } from "../status/health.ts";
 import type { InFlight } from "./in-flight.ts";
 
@@ -18,7 +19,18 @@ export interface WatchdogSettings {
   readonly clock: Clock;
   readonly timers: TimerGroup;
   readonly inFlight: InFlight;
-  readonly attempts: { readonly isSuspended: boolean };
+  readonly accounting: Accounting;
+  readonly attempts: { readonly isSuspended: boolean; readonly isRetrying: boolean };
+}
+
+interface FailedSend {
+  /** The monotonic time at which it failed. */
+  readonly at: number;
+  /** The time in sends since the sink last settled a message. */
+  readonly waitedMs: number;
+  readonly isInjected: boolean;
+  /** The route's count of postponed messages then. */
+  readonly postponed: number;
 }
 
 /**
@@ -30,8 +42,8 @@ export class Watchdog {
   private overdueBatches = 0;
   /** The monotonic time at which the latest send started. */
   private sendStartedAt = 0;
-  /** Set if no message of the latest send was delivered. `waitedMs` is the time in sends since the sink last settled one. */
-  private failure: { readonly at: number; readonly waitedMs: number; readonly isInjected: boolean } | undefined;
+  /** Set if no message of the latest send was delivered. */
+  private failure: FailedSend | undefined;
 
   constructor(settings: WatchdogSettings) {
     this.settings = settings;
@@ -49,14 +61,16 @@ export class Watchdog {
   }
 
   /**
-   * Whether the latest send has failed long ago, or was only a test message. Many sinks report themselves as unhealthy until their
-   * next send, which an idle route may never make.
+   * Whether the latest send has failed long ago, was only a test message, or had its messages stored for a later retry.
+   * Many sinks report themselves as unhealthy until their next send, which an idle route may never make.
    */
   get isFailureStale(): boolean {
-    const { clock, inFlight } = this.settings;
+    const { accounting, attempts, clock, inFlight } = this.settings;
     const { failure } = this;
     if (!failure || inFlight.sends > 0) return false;
-    return failure.isInjected || clock.monotonic() - failure.at >= EXPIRY_MS;
+
+    const isPostponed = accounting.get("postponed") > failure.postponed && !attempts.isRetrying;
+    return failure.isInjected || isPostponed || clock.monotonic() - failure.at >= EXPIRY_MS;
   }
 
   /** Returns the current time, for `sendFailed`. */
@@ -75,7 +89,8 @@ export class Watchdog {
     const at = this.settings.clock.monotonic();
     const { at: previousAt = startedAt, waitedMs = 0 } = this.failure ?? {};
     const totalMs = waitedMs + at - Math.max(startedAt, previousAt);
-    this.failure = { at, waitedMs: isTransient ? totalMs : 0, isInjected };
+    const postponed = this.settings.accounting.get("postponed");
+    this.failure = { at, waitedMs: isTransient ? totalMs : 0, isInjected, postponed };
   }
 
   private get waitedMs(): number {
