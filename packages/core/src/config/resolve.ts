@@ -219,7 +219,10 @@ function checkConfig(
     children.push(one);
     resolved.push({ ...child, type, hints, ...(input ? { input } : {}), ...(output ? { output } : {}) });
   }
-  if (!valid) return explainUrl(raw, report);
+  if (!valid) {
+    explainUrl(raw, report);
+    return undefined;
+  }
   for (const { path, url } of storeFields(definition.schema, config)) {
     guarded(report.at(...path), () => findStore(url, scope.registry));
   }
@@ -241,7 +244,7 @@ function checkConfig(
 }
 
 /** Rewords the errors of a component's `url` if a placeholder in its host has caused them. */
-function explainUrl(raw: unknown, report: Problems): undefined {
+function explainUrl(raw: unknown, report: Problems): void {
   const explanation = isMap(raw) && hostPlaceholder(raw["url"]);
   for (const error of explanation ? report.errors : []) {
     // An error that the definition has thrown has the path of the whole component.

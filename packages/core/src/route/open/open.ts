@@ -23,7 +23,7 @@ import { overwrites } from "../../config/order.ts";
 import { untilIdle } from "../source/until-idle.ts";
 import { getOrCreate } from "../../util/get-or-create.ts";
 import { type Closable, closeEndpoint } from "./close.ts";
-import { commitGuard } from "./commit-guard.ts";
+import { layerGuard } from "./layer-guard.ts";
 import {
   type Component,
   forwardsAll,
@@ -109,7 +109,7 @@ async function withInputMiddlewares(
   if (resolved.middlewares.length === 0) return source;
 
   // An early or deferred ack must not bypass the `commit` of any layer, so the guard follows each of them.
-  const guard = commitGuard();
+  const guard = layerGuard();
   let { describe } = source;
 
   const openLayer: OpenLayer<Consumer, InputCapabilities> = async (middleware, inner, context) => {

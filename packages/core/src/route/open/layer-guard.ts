@@ -7,7 +7,7 @@ import { markOrigin, originOf } from "../../errors/step.ts";
  *
  * It also marks a failed read with the `path` of the innermost layer that it came from, or the status would blame the source.
  */
-export function commitGuard(): (layer: Consumer, path: string) => Consumer {
+export function layerGuard(): (layer: Consumer, path: string) => Consumer {
   const commits = new WeakMap<object, Delivery["commit"]>();
   const check = (delivery: Delivery): Delivery => {
     let checked = delivery;
