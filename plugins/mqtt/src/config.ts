@@ -43,7 +43,7 @@ const options = z.strictObject({
   tls: tlsSchema.nullish().meta({ description: "TLS settings." }),
   client_id: z.string().min(1).nullish().meta({
     description:
-      "Identifies the session; must be unique on the broker. Default: `mqb-route-ROUTE` for an input (`mq-bridge-ROUTE` in mq-bridge syntax), followed by the host name for a shared subscription; a random id for an output and with `clean_session`.",
+      "Identifies the session; must be unique on the broker. Default: `mq-bridge-ROUTE` for an input, followed by the host name for a shared subscription; a random id for an output and with `clean_session`. Outside mq-bridge syntax, the input of a route has `mqb-route-ROUTE`.",
   }),
   keep_subscription: z.boolean().nullish().meta({
     description:

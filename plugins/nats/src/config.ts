@@ -69,7 +69,7 @@ export const natsSchema = z
     durable: text.meta({
       ...input,
       description:
-        "Name of the durable pull consumer. An existing one is used unchanged, with its own filter; a missing one is created. Default: `mqb-route-ROUTE` in a route, or `mq-bridge-<stream>-<subject>` in mq-bridge syntax.",
+        "Name of the durable pull consumer. An existing one is used unchanged, with its own filter; a missing one is created. Default: `mq-bridge-<stream>-<subject>`. Outside mq-bridge syntax, a route has `mqb-route-ROUTE`.",
       examples: ["billing"],
     }),
     username: text.meta({ description: "User name." }),

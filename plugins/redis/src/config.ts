@@ -112,7 +112,7 @@ const options = z.strictObject({
   group: name.meta({
     ...INPUT,
     description:
-      "The consumer group, created if missing. Default: `mqb-route-ROUTE` in a route, or `mq-bridge-<stream>` in mq-bridge syntax.",
+      "The consumer group, created if missing. Default: `mq-bridge-<stream>`. Outside mq-bridge syntax, a route has `mqb-route-ROUTE`.",
   }),
   consumer_name: name.meta({
     ...INPUT,
