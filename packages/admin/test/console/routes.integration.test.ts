@@ -54,7 +54,7 @@ it("shows which routes deliver nothing and why, and finds them by their health",
   const { page, click, shows } = await openPage(url);
   for (let id = 0; id < 20; id++) produce(`order ${id}`);
 
-  await page.getByRole("row", { name: /^refused .*Needs attention.*keep failing/ }).waitFor();
+  await page.getByRole("row", { name: /^refused .*Needs attention.*messages have failed/ }).waitFor();
   await page.getByRole("row", { name: /^starved .*Needs attention.*does not exist/ }).waitFor();
   await page.getByRole("row", { name: /^broken .*Failed/ }).waitFor();
   await shows("4 routes, 3 with a problem");
@@ -80,7 +80,7 @@ it("shows which routes deliver nothing and why, and finds them by their health",
   await click("link", "refused");
   await page
     .getByRole("status")
-    .filter({ hasText: /The route needs attention.*keep failing/ })
+    .filter({ hasText: /The route needs attention.*messages have failed/ })
     .waitFor();
   rejecting.status = 200;
   produce("order 20");
