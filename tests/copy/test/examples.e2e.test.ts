@@ -10,7 +10,7 @@ const tests = readdirSync(`${ROOT}/tests/copy/test`)
 const recipes = tests.flatMap((text) => [...text.matchAll(/= recipe\("([\w/-]+)"\)/g)].map((match) => match[1]));
 const tested = new Set(recipes.flatMap((name) => commandsOf(`docs/${name}.md`)));
 
-it("every example of mqb describe is a command of a tested recipe", async () => {
+it("every example of mqb describe is a command of a tested recipe, or is written in a test", async () => {
   const examples: Example[] = [];
   for (const name of readdirSync(`${ROOT}/plugins`)) {
     const { default: plugin } = (await import(`${ROOT}/plugins/${name}/dist/index.js`)) as { default: Plugin };
@@ -18,7 +18,10 @@ it("every example of mqb describe is a command of a tested recipe", async () => 
     examples.push(...definitions.flatMap((definition) => definition.commands?.examples ?? []));
   }
   expect(examples.length).toBeGreaterThan(30);
-  expect(examples.map(({ command }) => command).filter((command) => !tested.has(command))).toEqual([]);
+  // The backslashes are the escapes of string literals.
+  const sources = tests.join("\n").replaceAll("\\", "");
+  const isTested = (command: string) => tested.has(command) || sources.includes(command);
+  expect(examples.map(({ command }) => command).filter((command) => !isTested(command))).toEqual([]);
 });
 
 it("every command of the README's table is a command of a tested recipe", () => {

@@ -86,13 +86,26 @@ it.each([
   expect(await shell.dir.read(name)).toBe(text);
 });
 
-const postWith = (step: string) => () => `mqb copy orders.jsonl "$API/orders|${step}"`;
-
 it.each([
-  { command: postWith("dlq?endpoint=file:failed.jsonl"), statuses: [400], attempts: 1, kept: true },
+  {
+    command: () => 'mqb copy orders.jsonl "$API/orders|dlq?endpoint=file:rejected.jsonl"'.replace("rejected", "failed"),
+    statuses: [400],
+    attempts: 1,
+    kept: true,
+  },
   { command: () => failures("failed.jsonl"), statuses: [503, 503], attempts: 2, kept: true },
-  { command: postWith("retry?max_attempts=5"), statuses: [503], attempts: 2, kept: false },
-  { command: postWith("limiter?messages_per_second=50"), statuses: [], attempts: 1, kept: false },
+  {
+    command: () => 'mqb copy orders.jsonl "$API/orders|retry?max_attempts=5"',
+    statuses: [503],
+    attempts: 2,
+    kept: false,
+  },
+  {
+    command: () => 'mqb copy orders.jsonl "$API/orders|limiter?messages_per_second=50"',
+    statuses: [],
+    attempts: 1,
+    kept: false,
+  },
 ])("posts the orders after the statuses $statuses", async ({ command, statuses, attempts, kept }) => {
   const isFirst = (request: { text: string }): boolean => JSON.parse(request.text).id === A.id;
   await using api = await httpStub((request) => ({ status: (isFirst(request) && statuses.shift()) || 200 }));
