@@ -10,7 +10,7 @@ const MIN_FAILURES = 3;
 
 /**
  * Tells an operator why a route delivers nothing. Such a route can be healthy, as when every message becomes a dead letter, so
- * no probe depends on this. The messages are fixed texts, because status files show them to callers that may not see errors.
+ * no probe depends on this. The messages are fixed texts, because the status file is readable without access to errors.
  */
 export class AttentionMonitor {
   private readonly clock: Clock;
